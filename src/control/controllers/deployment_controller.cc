@@ -6,6 +6,7 @@
 #include "control/controllers/deployment_status.h"
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
+#include "control/controllers/revisions.h"
 #include "control/controllers/storage/volume_data.h"
 #include "kube/api/pod.h"
 #include "kube/api/pod_view.h"
@@ -272,7 +273,7 @@ Status DeploymentController::Rollout::create_new_set(int64_t revision) {
   Json rs = {{"apiVersion", "apps/v1"},
              {"kind", "ReplicaSet"},
              {"metadata",
-              {{"name", meta.name + "-" + hash},
+              {{"name", name_with_hash(meta.name, hash)},
                {"namespace", meta.ns},
                {"labels", pod_template["metadata"]["labels"]},
                {"ownerReferences", Json::array({controller_reference("apps/v1", "Deployment", meta)})}}},

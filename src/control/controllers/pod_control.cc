@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/revisions.h"
 #include "lib/base/for_all.h"
 
 namespace skerry::controllers {
@@ -11,7 +12,9 @@ namespace skerry::controllers {
 Json make_pod(NewPod pod, const api::Meta& owner, const Json& owner_reference) {
   Json metadata = {{"namespace", owner.ns}, {"ownerReferences", Json::array({owner_reference})}};
   if (!pod.name.empty()) metadata["name"] = std::move(pod.name);
-  else metadata["generateName"] = pod.name_prefix.empty() ? owner.name + "-" : std::move(pod.name_prefix);
+  else
+    metadata["generateName"] =
+        pod.name_prefix.empty() ? (owner.name + "-").substr(0, kMaxObjectName) : std::move(pod.name_prefix);
   for (auto field : {"labels", "annotations", "finalizers"})
     if (const Json& v = json::find(pod.from, {"metadata", field}); !v.is_null()) metadata[field] = v;
   return {{"apiVersion", "v1"},

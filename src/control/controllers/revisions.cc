@@ -15,11 +15,11 @@ Status note_collision(client::Client& client, const Claimant& owner, Json object
 }
 
 Result<Revision> create_revision(client::Client& client, const Claimant& owner, const Json& object, Json data,
-                                 int64_t number, std::string_view hash_label) {
+                                 int64_t number, std::string_view hash_label, size_t max_name) {
   const api::Meta& meta = owner.object.meta();
   const Json& pod_template = json::find(object, {"spec", "template"});
   const std::string hash = hash_of(pod_template, json::integer(object, {"status", "collisionCount"}));
-  const std::string name = meta.name + "-" + hash;
+  const std::string name = name_with_hash(meta.name, hash, max_name);
   Json labels = json::object_or_empty(json::find(pod_template, {"metadata", "labels"}));
   labels[std::string(hash_label)] = hash;
   Json metadata = {{"name", name},
@@ -46,6 +46,12 @@ Result<Revision> create_revision(client::Client& client, const Claimant& owner, 
 
 }  // namespace
 
+std::string name_with_hash(std::string_view owner, std::string_view hash, size_t max_size) {
+  owner = owner.substr(0, max_size - hash.size() - 1);
+  if (owner.ends_with('.')) owner.remove_suffix(1);  // A hyphen cannot follow a dot.
+  return std::string(owner) + "-" + std::string(hash);
+}
+
 Revision revision_of(const api::Object& revision) {
   const Json value = revision.json();
   const std::string* hash = api::find_label(revision.meta().labels, kRevisionHash);
@@ -59,11 +65,11 @@ Json revision_data(const Json& object) {
   return {{"spec", {{"template", std::move(pod_template)}}}};
 }
 
-RevisionPlan plan_revisions(std::vector<Revision> all, const Json& data) {
+RevisionPlan plan_revisions(std::vector<Revision> all, const Json& data, size_t max_name) {
   std::stable_sort(all.begin(), all.end(), [](auto& a, auto& b) { return a.number < b.number; });
   RevisionPlan plan;
   for (Revision& r : all) {
-    const bool is_present = r.data == data;
+    const bool is_present = r.data == data && r.name.size() <= max_name;
     if (!is_present) plan.number = r.number + 1;
     (is_present ? plan.present : plan.old).push_back(std::move(r));
   }
@@ -81,15 +87,17 @@ std::vector<std::string> beyond_limit(const std::vector<Revision>& old, size_t l
 }
 
 Result<History> keep_history(client::Client& client, const Claimant& owner,
-                             const std::vector<api::ObjectPtr>& candidates, std::string_view hash_label) {
+                             const std::vector<api::ObjectPtr>& candidates, std::string_view hash_label,
+                             size_t max_name) {
   std::vector<Revision> all;
   for (auto& object : TRY(claim(client, owner, api::kControllerRevisions, candidates)))
     all.push_back(revision_of(*object));
   const Json object = owner.object.json();
   Json data = revision_data(object);
-  RevisionPlan plan = plan_revisions(std::move(all), data);
+  RevisionPlan plan = plan_revisions(std::move(all), data, max_name);
   if (plan.present.empty())
-    plan.present.push_back(TRY(create_revision(client, owner, object, std::move(data), plan.number, hash_label)));
+    plan.present.push_back(
+        TRY(create_revision(client, owner, object, std::move(data), plan.number, hash_label, max_name)));
   const Revision& now = plan.present.back();
   if (now.number < plan.number)  // it was an old one until now
     TRY(client.patch(api::kControllerRevisions, owner.object.meta().ns, now.name, api::PatchType::kMerge,

@@ -14,6 +14,10 @@
 namespace skerry::controllers {
 
 inline constexpr std::string_view kRevisionHash = "controller-revision-hash";
+inline constexpr size_t kMaxObjectName = 253;
+
+// "OWNER-HASH", with the owner's name shortened so that the result has at most `max_size` characters.
+std::string name_with_hash(std::string_view owner, std::string_view hash, size_t max_size = kMaxObjectName);
 
 struct Revision {
   std::string name, hash;
@@ -30,7 +34,7 @@ struct RevisionPlan {
   std::vector<Revision> present, old;  // the newest of the present ones, if there is any, is the one
   int64_t number = 1;                  // that it has to have
 };
-RevisionPlan plan_revisions(std::vector<Revision> all, const Json& data);
+RevisionPlan plan_revisions(std::vector<Revision> all, const Json& data, size_t max_name = kMaxObjectName);
 
 // Pure: the oldest that are more than `limit`, without those from which there are pods. `in_use`: their names or
 // hashes.
@@ -43,10 +47,10 @@ struct History {
   std::vector<Revision> old;
 };
 // Makes, adopts and numbers. `candidates`: the ControllerRevisions of its namespace. Conflict where something has to be
-// seen first. `hash_label`: where they have their hash.
+// seen first. `hash_label`: where they have their hash. A revision whose name exceeds `max_name` counts as old.
 Result<History> keep_history(client::Client& client, const Claimant& owner,
-                             const std::vector<api::ObjectPtr>& candidates,
-                             std::string_view hash_label = kRevisionHash);
+                             const std::vector<api::ObjectPtr>& candidates, std::string_view hash_label = kRevisionHash,
+                             size_t max_name = kMaxObjectName);
 
 // Removes what is beyond spec.revisionHistoryLimit of `object`.
 Status trim_revisions(client::Client& client, const Json& object, const History& history,

@@ -11,6 +11,8 @@ namespace {
 
 // Here the hash is not on the pods: they have their revision's name.
 constexpr std::string_view kRevisionHashLabel = "controller.kubernetes.io/hash";
+// Pods have the name of their revision as the value of a label.
+constexpr size_t kMaxRevisionName = 63;
 
 std::string tell_of_set(const client::ObjectReference& owner, const PodNews& news) {
   const std::string what = (news.made ? "create Pod " : "delete Pod ") + news.pod + " in StatefulSet " + owner.name;
@@ -52,10 +54,11 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
   const api::LabelSelector selector = selector_of(set);
   const Claimant claimant{api::kStatefulSets, "StatefulSet", *object, selector};
   const auto revisions = cache(api::kControllerRevisions).in_namespace(object->meta().ns);
-  const History history = TRY(keep_history(client(), claimant, revisions, kRevisionHashLabel));
+  const History history = TRY(keep_history(client(), claimant, revisions, kRevisionHashLabel, kMaxRevisionName));
   const std::string before_name = json::str(set, {"status", "currentRevision"});
   const auto old = std::find_if(history.old.begin(), history.old.end(), [&](auto& r) { return r.name == before_name; });
-  const Revision& before = old == history.old.end() ? history.now : *old;
+  // Earlier releases stored longer names, from which no pod can be made.
+  const Revision& before = old == history.old.end() || old->name.size() > kMaxRevisionName ? history.now : *old;
 
   const auto found = TRY(pods_.find(*object, selector));
   std::vector<StatefulPod> pods;
