@@ -1,6 +1,6 @@
 // QuotaController: counts what is there for a ResourceQuota that is new or has other limits. From then on each write
-// charges it (control/registry/quotas.h); now and then it is counted again, for pods that should have gone with a lost
-// node.
+// charges it (control/registry/quotas.h); it is counted again now and then, and when a pod should have gone, such as
+// one on a lost node.
 #pragma once
 
 #include "control/controllers/part.h"

@@ -52,14 +52,6 @@ ResourceAmounts compute_usage(const ResourceAmounts& requests, const ResourceAmo
   return usage;
 }
 
-bool still_runs(const Json& pod, int64_t now_s) {
-  if (is_pod_terminal(pod)) return false;
-  // One that should have gone (its node is lost) does not keep others from taking its place.
-  const auto due = parse_rfc3339(json::str(pod, {"metadata", "deletionTimestamp"}));
-  const int64_t grace = json::integer(pod, {"metadata", "deletionGracePeriodSeconds"});
-  return !due || std::chrono::floor<std::chrono::seconds>(*due).time_since_epoch().count() + grace >= now_s;
-}
-
 void add_service(const Json& spec, ResourceAmounts& usage) {
   const std::string type = json::str(spec, "type");
   const Json& ports = json::list_of(spec, "ports");
@@ -125,7 +117,7 @@ void add_extended_names(const Json& claim, const QuotaLookup& lookup, ResourceAm
 ResourceAmounts full_usage(std::string_view resource, const Json& object, int64_t now_s) {
   const Quantity one = Quantity::units(1);
   ResourceAmounts usage;
-  if (resource == "pods" && still_runs(object, now_s)) {
+  if (resource == "pods" && is_charged_as_running(object, now_s)) {
     usage = compute_usage(pod_requests(object), pod_limits(object));
     if (json::integer(object, {"metadata", "generation"}) > 1) {  // what it gives up is free when its node says so
       const Json sized = pod_as_sized(object);
@@ -249,6 +241,18 @@ std::set<std::string> counted_by_quota(const Json& hard) {
 bool quota_looks_into(std::string_view resource) {
   return resource == "pods" || resource == "services" || resource == "persistentvolumeclaims" ||
          resource == kDeviceClaims;
+}
+
+// One that should have gone (its node is lost) does not keep others from taking its place.
+std::optional<int64_t> charged_until_s(const Json& pod) {
+  const auto due = parse_rfc3339(json::str(pod, {"metadata", "deletionTimestamp"}));
+  if (!due) return std::nullopt;
+  const int64_t grace = json::integer(pod, {"metadata", "deletionGracePeriodSeconds"});
+  return std::chrono::floor<std::chrono::seconds>(*due).time_since_epoch().count() + grace;
+}
+
+bool is_charged_as_running(const Json& pod, int64_t now_s) {
+  return !is_pod_terminal(pod) && charged_until_s(pod).value_or(now_s) >= now_s;
 }
 
 ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s,

@@ -28,8 +28,13 @@ bool quota_looks_into(std::string_view resource);
 // kDeviceClasses, or kPods in the claim's namespace.
 using QuotaLookup = std::function<ObjectPtr(const Gvr& resource, const std::string& name)>;
 
+// The last second (Unix time) in which a deleted pod is charged as running. Nothing for a pod that is not deleted.
+std::optional<int64_t> charged_until_s(const Json& pod);
+
+// False for a pod that has ended, or should have gone by `now_s` (Unix seconds). It uses nothing but "count/pods".
+bool is_charged_as_running(const Json& pod, int64_t now_s);
+
 // What one object uses of the quota, by the names that its status.hard has; nothing if its scopes leave the object out.
-// A pod that has ended, or should have gone by `now_s` (Unix seconds), uses nothing but "count/pods".
 ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s,
                             const QuotaLookup& lookup = nullptr);
 
