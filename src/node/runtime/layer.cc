@@ -103,6 +103,7 @@ class Unpacker {
   void inherit(int parent, const char* name, const std::string& path);
   Status clear(int parent, const char* name, bool directory);
   bool is_in_unmerged_directory(const std::vector<std::string>& parts) const;
+  bool is_below_non_directory(const std::vector<std::string>& parts) const;
   Status whiteout(int parent, const std::vector<std::string>& parts, std::string_view name);
   Status keep_whiteout_file(int parent, std::string_view name);
   Status regular(TarReader& tar, const TarEntry& e, int parent, const char* name, const std::string& path);
@@ -196,6 +197,18 @@ bool Unpacker::is_in_unmerged_directory(const std::vector<std::string>& parts) c
   return true;
 }
 
+// Whether this layer has deleted one of the entry's directories, or replaced it with a file or a link.
+bool Unpacker::is_below_non_directory(const std::vector<std::string>& parts) const {
+  std::string path = target_;
+  for (size_t i = 0; i + 1 < parts.size(); ++i) {
+    path += "/" + parts[i];
+    struct stat st;
+    if (lstat(path.c_str(), &st) != 0) return false;
+    if (!S_ISDIR(st.st_mode)) return true;
+  }
+  return false;
+}
+
 Status Unpacker::whiteout(int parent, const std::vector<std::string>& parts, std::string_view name) {
   if (name == ".wh..wh..opq") {
     std::string path = "/proc/self/fd/" + std::to_string(parent);
@@ -272,8 +285,11 @@ Status Unpacker::entry(TarReader& tar, const TarEntry& e) {
                     is_directory ? e.name.size() : 0));
   // The root's mode is ignored, as in containerd: it is often that of a private build directory.
   if (parts->empty()) return {};
-  Fd parent = TRY(open_parent(*parts));
   const std::string& name = parts->back();
+  Result<Fd> opened = open_parent(*parts);
+  // kaniko also writes whiteouts for the contents of such a directory, which are already hidden.
+  if (!opened && starts_with(name, ".wh.") && is_below_non_directory(*parts)) return {};
+  Fd parent = TRY(std::move(opened));
   if (starts_with(name, ".wh.")) return whiteout(parent.get(), *parts, name);
   if (e.type == TarEntry::kHardLink) {
     TRY(clear(parent.get(), name.c_str(), false));

@@ -192,6 +192,15 @@ TEST_CASE("layer: a whiteout is left out only where no lower directory is merged
     CHECK_MESSAGE(os::list_directory(s.path + "/layer/" + path)->empty(), path);
 }
 
+TEST_CASE("layer: whiteouts below a directory that the same layer deletes or replaces are ignored") {
+  SKIP_WITHOUT_ROOT();
+  for (const TarEntry& replacement : std::vector<TarEntry>{{".wh.a", '0', ""}, {"a", '0', "x"}, {"a", '2', "lower"}}) {
+    Scratch s;
+    CHECK(s.unpack(testing::make_tar({replacement, {"a/.wh.f", '0', ""}, {"a/b/.wh.f", '0', ""}})));
+    CHECK_FALSE(S_ISDIR(status(s.path + "/layer/a").st_mode));
+  }
+}
+
 TEST_CASE("layer: damaged archives are refused") {
   SKIP_WITHOUT_ROOT();
   std::string tar = testing::make_tar({{"file", '0', std::string(100000, 'x')}});
