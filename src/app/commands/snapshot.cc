@@ -69,9 +69,11 @@ Status delete_snapshot(const Snapshots& snapshots, backup::Bucket* bucket, const
 Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const Options& options, WallTime now) {
   // In k3s, --name selects the snapshots to prune, and its scheduled ones are named "etcd-snapshot".
   if (const std::string name = options.text("name");
-      options.given("name") && name != "etcd-snapshot" && backup::kind_of_saved(name) == name)
-    return Error(Reason::kBadRequest, "prune deletes only automatic snapshots, not those saved as \"" + name +
-                                          "\". Use `skerry snapshot delete` for those, or omit --name");
+      options.given("name") && name != "etcd-snapshot" && backup::kind_of_saved(name) == name) {
+    std::cerr << "Warning: nothing was pruned, because prune deletes only automatic snapshots, not those saved as "
+              << in_quotes(name) << ". Use `skerry snapshot delete` for those, or omit --name\n";
+    return {};
+  }
   const backup::SnapshotSettings keep = TRY(snapshot_settings(options));
   const std::string cluster = snapshots.of_store().cluster;
   if (keep.here.count == 0 || cluster.empty())

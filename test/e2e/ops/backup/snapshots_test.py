@@ -110,7 +110,7 @@ check(a.process.returncode == 0, "a bucket that says nothing does not keep it fr
 s3.awake.set()
 
 before = on_disk()
-check("only automatic" in snapshot(a, "prune", "--name", "mine", "--snapshot-retention", "1") and on_disk() == before,
+check(snapshot(a, "prune", "--name", "mine", "--snapshot-retention", "1").startswith("Warning: nothing was pruned") and on_disk() == before,
       "pruning by the name of saved snapshots deletes no scheduled one")
 
 # ---- retention, when the newest is damaged
