@@ -89,7 +89,7 @@ site.kubectl("delete", "deployment", "a-picky", "--cascade=foreground")
 
 print("the migration outlasts its command")
 site.create(busy)
-require("a pod that may not restart runs", lambda: server.path("/srv/runs/busy").exists(), 120)
+require("a pod that may not restart runs", lambda: server.path("/srv/runs/busy").exists() and site.get("pod", "busy")["status"]["phase"] == "Running", 120)
 writer = ApiWriter(site)
 require("the API takes writes", lambda: writer.acknowledged)
 before, writes, lines = identities(), site.admin_writes(), len(shop.journal())
