@@ -83,6 +83,9 @@ Result<CopyPlace> parse_place(const std::string& word) {
   if (colon == 0) return wrong;
   if (colon == std::string::npos) return CopyPlace{"", "", word};
   auto pieces = split(std::string_view(word).substr(0, colon), '/');
+  // "/pod:path" stays remote: it is what "$NAMESPACE/pod:path" gives without a namespace.
+  if (starts_with(word, "./") || starts_with(word, "../") || (word[0] == '/' && pieces.size() > 2))
+    return CopyPlace{"", "", word};
   if (pieces.size() > 2) return wrong;
   CopyPlace place;
   place.pod = std::string(pieces.back());
@@ -255,6 +258,8 @@ Status TarTarget::begin(const archive::TarEntry& entry) {
     say_("warning: skipping special file: " + quoted_path(path));
     return {};
   }
+  if (struct stat info{}; below.empty() && ::stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode))
+    path = clean_path(path + "/" + base_name(prefix_));
   file_path_ = path;
   file_ = std::fopen(path.c_str(), "wbe");
   if (!file_) return file_error("open", path);

@@ -13,7 +13,7 @@
 
 namespace skerry::kubectl {
 
-// "[[namespace/]pod:]path"; `pod` empty: on this machine.
+// "[[namespace/]pod:]path"; `pod` empty: on this machine. A local path with a colon starts with "./", "../" or "/dir/".
 struct CopyPlace {
   std::string ns{}, pod{}, path{};
 };
@@ -51,7 +51,7 @@ class TarSource {
 };
 
 // Unpacks: entries below `prefix` become files below (or exactly) `destination`. Links are skipped, which is said;
-// what would land outside of the destination likewise.
+// what would land outside of the destination likewise. A single file goes into `destination` if that is a directory.
 class TarTarget {
  public:
   TarTarget(std::string prefix, std::string destination, std::function<void(const std::string&)> say,

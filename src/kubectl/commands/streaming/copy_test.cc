@@ -45,6 +45,31 @@ TEST_CASE("copy: places and paths") {
   CHECK(shell_quoted("it's") == "'it'\\''s'");
 }
 
+TEST_CASE("copy: a local path can have a colon") {
+  for (const char* local : {"./dump-22:34", "../dump-22:34", "./a/b:c", "/tmp/dump-22:34"}) {
+    CAPTURE(local);
+    const auto place = parse_place(local);
+    REQUIRE(place);
+    CHECK(place->pod == "");
+    CHECK(place->path == local);
+  }
+  CHECK(parse_place("/pod:/a")->pod == "pod");
+}
+
+TEST_CASE("copy: a single file goes into a destination that is a directory") {
+  Folder folder;
+  const auto copy_to = [](const std::string& destination) {
+    TarTarget target(
+        "data/dump-22:34", destination, [](const std::string&) {}, "");
+    return target.feed(archive::tar_header({.name = "data/dump-22:34", .size = 1}) + "x" + archive::tar_padding(1) +
+                       archive::tar_end());
+  };
+  REQUIRE(copy_to(folder.path));
+  CHECK(content(folder.path + "/dump-22:34") == "x");
+  REQUIRE(copy_to(folder.path + "/renamed"));
+  CHECK(content(folder.path + "/renamed") == "x");
+}
+
 TEST_CASE("copy: what is packed can be unpacked; links are skipped") {
   Folder folder;
   fs::create_directories(folder.path + "/from/sub/empty");
