@@ -308,6 +308,8 @@ bool ContainerStarter::gather_environment(PodSync& sync, Attempt& attempt) {
                                       linked_services(sync), attempt.volumes.paths);
   if (environment) {
     attempt.environment = std::move(*environment);
+    for (const std::string& warning : altered_variables(attempt.environment))
+      sync.record_event("Warning", "BinaryEnvironmentVariable", warning, attempt.name);
     return true;
   }
   if (environment.error().is(Reason::kServiceUnavailable)) sync.requeue_after(seconds(5));

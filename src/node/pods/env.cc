@@ -4,6 +4,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
+#include "lib/base/user_text.h"
 #include "node/pods/env_file.h"
 
 namespace skerry::agent {
@@ -112,6 +113,19 @@ std::string expand(std::string_view text, const std::function<const std::string*
     }
   }
   return out;
+}
+
+std::vector<std::string> altered_variables(const Environment& environment) {
+  std::vector<std::string> warnings;
+  for (const auto& [name, value] : environment) {
+    const char* problem = nullptr;
+    if (value.find('\0') != std::string::npos) problem = "has a NUL byte, which a variable cannot hold";
+    else if (find_invalid_utf8(value) != std::string::npos)
+      problem = "has bytes that are not UTF-8, which are replaced";
+    if (problem)
+      warnings.push_back("The value of " + name + " " + problem + ". Mount binary data as a file, or encode it.");
+  }
+  return warnings;
 }
 
 void add_service_variables(const Json& service, Environment& out) {

@@ -17,6 +17,9 @@ namespace skerry::agent {
 using Environment = std::vector<std::pair<std::string, std::string>>;
 const std::string* find_variable(const Environment& environment, std::string_view name);
 
+// Returns a warning for each variable whose value the runtime cannot pass on unchanged. It never quotes a value.
+std::vector<std::string> altered_variables(const Environment& environment);
+
 // $(NAME) becomes the variable's value, or stays as it is if there is none; $$ becomes $.
 std::string expand(std::string_view text, const std::function<const std::string*(std::string_view)>& lookup);
 

@@ -34,6 +34,15 @@ TEST_CASE("env: $(VAR) expands, $$ escapes, unknown names and open brackets stay
     CHECK(expand(row.in, lookup) == row.out);
 }
 
+TEST_CASE("env: binary values are reported by name, without the value") {
+  CHECK(altered_variables({{"TEXT", "$£\n"}, {"EMPTY", ""}}).empty());
+  CHECK(altered_variables({{"KEY", std::string("hid\0den", 7)}, {"OK", "x"}, {"LATIN", "hidd\xe9n"}}) ==
+        std::vector<std::string>{
+            "The value of KEY has a NUL byte, which a variable cannot hold. Mount binary data as a file, or encode it.",
+            "The value of LATIN has bytes that are not UTF-8, which are replaced. Mount binary data as a file, or "
+            "encode it."});
+}
+
 TEST_CASE("env: variables see those before them, services and references; missing keys are errors unless optional") {
   Json pod = parse(
       R"j({"metadata":{"name":"p","namespace":"ns","uid":"u","labels":{"app":"x"}},"spec":{"containers":[{"name":"c",
