@@ -23,7 +23,9 @@ Result<std::string> Verifier::find_damage(const std::string& name) {
   }
   // It is not marked, because it may be intact.
   if (checked.error().is(Reason::kBadRequest))
-    return std::string("it has another s3-passphrase, or its first bytes are damaged");
+    return std::string(
+        "it has another s3-passphrase, or its first bytes are damaged. If its server had no passphrase, "
+        "pass the token that it had then as --token");
   const bool is_damaged = checked.error().is(Reason::kInvalid) || (checked.error().is(Reason::kServiceUnavailable) &&
                                                                    store_.is_unreadable(store_.index_key(name)));
   if (!is_damaged || is_refused_download(checked.error())) return checked.error();

@@ -98,6 +98,7 @@ check("FAILED" not in backup("restore", fourth, "-n", "four") and digest("four")
 
 other, _, added = create(passphrase="another")
 check(added > 12 << 20, "a backup with another passphrase shares nothing")
+check("as --token" in backup("verify", other), "verifying it names the token, which is the default passphrase")
 s3.expires = True
 whole, whole_digest, _ = create()
 expired = {key: s3.objects.pop(key) for key in s3.names(".pack") if whole not in key}
