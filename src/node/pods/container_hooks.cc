@@ -3,9 +3,9 @@
 #include <set>
 
 #include "lib/base/thread.h"
+#include "lib/os/files.h"
 #include "node/common/files.h"
 #include "node/pods/lifecycle_hook.h"
-#include "node/pods/probes.h"
 
 namespace skerry::agent {
 namespace {
@@ -19,9 +19,13 @@ void record_hook_events(client::EventRecorder& events, const api::Object& pod, c
     record_pod_event(events, pod.json(), "Warning", "LifecycleHTTPFallback", result.http_fallback);
 }
 
-// The file holds the ID of the last container of this name whose postStart hook has succeeded.
+// The file holds the ID of the container of this name from the start of its postStart hook until that succeeds.
 std::string post_start_file(const PodSync& sync, const std::string& name) {
   return sync.deps.volumes.pod_directory(sync.uid()) + "/post-start." + name;
+}
+
+bool is_post_start_pending(const std::string& file, const std::string& id) {
+  return read_file(file).value_or(std::string()) == id;
 }
 
 }  // namespace
@@ -67,9 +71,12 @@ bool ContainerHooks::start(const PodSync& sync, Type type, const std::string& na
   if (!handler.is_object()) return false;
   if (!results_) results_ = std::make_shared<Results>();
   results_->started(type, id);
+  const std::string file = post_start_file(sync, name);
+  if (type == Type::kPostStart && make_directories(sync.deps.volumes.pod_directory(sync.uid()), 0700))
+    (void)write_file_atomic(file, id);
   auto done = [results = results_, record = record_, enqueue = enqueue_, events = &sync.deps.events, type, name, id,
-               file = post_start_file(sync, name)](const HookResult& result) {
-    if (type == Type::kPostStart && !result.failed) (void)write_file_atomic(file, id);
+               file](const HookResult& result) {
+    if (type == Type::kPostStart && !result.failed && is_post_start_pending(file, id)) (void)os::remove_file(file);
     results->returned(type, id, result);
     const api::ObjectPtr pod = record->snapshot().pod;
     record_hook_events(*events, *pod, name, type, result);
@@ -86,10 +93,8 @@ bool ContainerHooks::repeat_interrupted(const PodSync& sync, milliseconds timeou
   for (const runtime::ContainerInfo& container : sync.seen.containers) {
     if (container.state != runtime::ContainerState::kRunning) continue;
     const std::string& name = container.config.name;
-    // Earlier builds wrote no file, and a container with a startup probe is reported as started only later.
-    const bool has_finished = was_good(sync.old_status, name, container.id, ProbeType::kStartup) ||
-                              read_file(post_start_file(sync, name)).value_or(std::string()) == container.id;
-    if (!has_finished && start(sync, Type::kPostStart, name, container.id, timeout)) started = true;
+    if (is_post_start_pending(post_start_file(sync, name), container.id))
+      started = start(sync, Type::kPostStart, name, container.id, timeout) || started;
   }
   return started;
 }

@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "node/common/files.h"
 #include "node/pods/test_pod.h"
 
 namespace skerry::agent {
@@ -35,17 +34,17 @@ TEST_CASE_FIXTURE(HooksTest, "container hooks: the next run of the agent repeats
     CHECK_FALSE(next.repeat_interrupted(next_sync(), seconds(3600)));
     return repeated;
   };
+  spec()["lifecycle"]["postStart"]["sleep"]["seconds"] = 3600;
+  CHECK_FALSE(repeats());  // An earlier release has started the container, and left no record.
+  REQUIRE(start(ContainerHooks::Type::kPostStart));
+  CHECK(repeats());
+  container().id = "c2";
   CHECK_FALSE(repeats());
-  REQUIRE(make_directories(volumes.pod_directory(next_sync().uid()), 0700));
+
+  container().id = "c1";
   spec()["lifecycle"]["postStart"]["sleep"]["seconds"] = 0;
   CHECK(repeats());
   REQUIRE(eventually([&] { return enqueued == 1; }));
-  CHECK_FALSE(repeats());
-
-  spec()["lifecycle"]["postStart"]["sleep"]["seconds"] = 3600;
-  container().id = "c2";
-  CHECK(repeats());
-  pod["status"]["containerStatuses"][0] = {{"name", "app"}, {"containerID", "skerry://c2"}, {"started", true}};
   CHECK_FALSE(repeats());
 }
 
