@@ -45,4 +45,16 @@ job["spec"]["template"]["spec"] = pod_spec("configMapRef", config_map)
 check(s.admin("POST", JOBS, job)[0] == 201, "a Job refers to the current ConfigMap")
 s.becomes("the generators are removed", "Synced", s.push({"kustomization.yaml": "{namespace: default, resources: [account.yaml]}"}))
 check(generated() == [], "objects without a successor are pruned at once")
+
+
+def larger_revision(value):
+    generators = [{"name": f"conf-{n}", "literals": [f"value={value}"]} for n in range(4)]
+    return {"kustomization.yaml": json.dumps({"namespace": "default", "resources": ["accounts.yaml"], "configMapGenerator": generators}),
+            "accounts.yaml": "\n---\n".join(manifest("v1", "ServiceAccount", f"app-{n}") for n in range(10))}
+
+
+s.becomes("a larger revision is applied", "Synced", s.push(larger_revision(0)))
+s.must("POST", CORE + "pods", {"metadata": {"name": "lasting"}, "spec": pod_spec("configMapRef", generated()[0])})
+for value in range(1, 6):
+    s.becomes("an object that stays for a pod does not make pruneLimit hold later commits", "Synced", s.push(larger_revision(value)))
 done()
