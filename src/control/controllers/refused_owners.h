@@ -1,9 +1,11 @@
 // RefusedOwners: the workloads whose pods admission has refused. Their queue retries with a back-off of up to 1000 s,
-// so they are also enqueued when a ResourceQuota, a ServiceAccount or the Namespace itself changes. Any thread.
+// so they are also enqueued when the cause may have changed: a ResourceQuota, a ServiceAccount or the Namespace. Any
+// thread.
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
+#include <string_view>
 
 #include "kube/client/cache_set.h"
 #include "kube/client/controller.h"
@@ -21,11 +23,11 @@ class RefusedOwners {
   void forget(const client::Key& owner) EXCLUDES_LOCK(mutex_);
 
  private:
-  void retry_in(const std::string& ns) EXCLUDES_LOCK(mutex_);
+  void retry_in(const std::string& ns, std::string_view words) EXCLUDES_LOCK(mutex_);
 
   client::Controller& queue_;
   Mutex mutex_;
-  std::set<client::Key> owners_ GUARDED_BY(mutex_);
+  std::map<client::Key, std::string> refusals_ GUARDED_BY(mutex_);
 };
 
 }  // namespace skerry::controllers

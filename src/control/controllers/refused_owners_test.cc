@@ -51,7 +51,10 @@ std::vector<client::Key> retried_after(const api::Gvr& gvr, const std::string& m
                          "{metadata: {resourceVersion: '1', annotations: {k8s.io/initial-events-end: 'true'}}}")});
 
   for (const char* owner : {"a/refused", "a/admitted", "a/deleted", "ab/elsewhere"})
-    refused.note(owner, Error(Reason::kForbidden, "exceeded quota"));
+    refused.note(owner, Error(Reason::kForbidden, "pods \"p\" is forbidden: exceeded quota: q"));
+  refused.note("a/no-account", Error(Reason::kForbidden, "error looking up service account a/s"));
+  refused.note("a/privileged", Error(Reason::kForbidden, "violates PodSecurity \"baseline:latest\""));
+  refused.note("a/no-class", Error(Reason::kForbidden, "no PriorityClass with name high was found"));
   refused.note("a/admitted", {});
   refused.forget("a/deleted");
   refused.note("a/invalid", Error(Reason::kInvalid, "no image"));
@@ -64,11 +67,11 @@ std::vector<client::Key> retried_after(const api::Gvr& gvr, const std::string& m
   return recorder.keys;
 }
 
-TEST_CASE("refused owners: a change of a quota, an account or the namespace enqueues those of that namespace") {
-  const std::vector<client::Key> refused{"a/refused"};
-  CHECK(retried_after(api::kResourceQuotas, "namespace: a, name: q") == refused);
-  CHECK(retried_after(api::kServiceAccounts, "namespace: a, name: s") == refused);
-  CHECK(retried_after(api::kNamespaces, "name: a") == refused);
+TEST_CASE("refused owners: a change of a quota, an account or the namespace enqueues those that it has refused") {
+  using Keys = std::vector<client::Key>;
+  CHECK(retried_after(api::kResourceQuotas, "namespace: a, name: q") == Keys{"a/refused"});
+  CHECK(retried_after(api::kServiceAccounts, "namespace: a, name: s") == Keys{"a/no-account"});
+  CHECK(retried_after(api::kNamespaces, "name: a") == Keys{"a/privileged"});
 }
 
 }  // namespace skerry::controllers::refused_owners_test
