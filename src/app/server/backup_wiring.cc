@@ -87,7 +87,7 @@ Result<std::unique_ptr<backup::Repository>> open_repository_for_schedules(const 
         "the server has no bucket: set s3 and the other s3-* settings, backup-dir or backup-peer, and restart it");
   // The default passphrase is the server's token, which would be lost with the machine.
   if (options.text("s3-passphrase").empty())
-    return Error(Reason::kBadRequest, "the server has no s3-passphrase: set it, and restart the server");
+    return Error(Reason::kBadRequest, "the server has no s3-passphrase. Set it, and restart the server");
   return open_repository(options, clock, [&] { return own_api_for_backups(options, layout); });
 }
 
