@@ -66,25 +66,29 @@ Status delete_snapshot(const Snapshots& snapshots, backup::Bucket* bucket, const
   return {};
 }
 
+// As in k3s, --name selects the snapshots that were saved under it. An empty kind stands for the automatic ones, which
+// k3s names "etcd-snapshot".
+std::vector<std::string> kinds_to_prune(const Options& options) {
+  const std::string name = options.given("name") ? options.text("name") : "", kind = backup::kind_of_saved(name);
+  if (name == "etcd-snapshot" || kind != name) return {"", kind};
+  return {kind};
+}
+
 Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const Options& options, WallTime now) {
-  // In k3s, --name selects the snapshots to prune, and its scheduled ones are named "etcd-snapshot".
-  if (const std::string name = options.text("name");
-      options.given("name") && name != "etcd-snapshot" && backup::kind_of_saved(name) == name) {
-    std::cerr << "Warning: nothing was pruned, because prune deletes only automatic snapshots, not those saved as "
-              << in_quotes(name) << ". Use `skerry snapshot delete` for those, or omit --name\n";
-    return {};
-  }
-  const backup::SnapshotSettings keep = TRY(snapshot_settings(options));
+  backup::SnapshotSettings keep = TRY(snapshot_settings(options));
   const std::string cluster = snapshots.of_store().cluster;
   if (keep.here.count == 0 || cluster.empty())
     return Error(Reason::kBadRequest,
                  "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
                  "delete` instead");
-  TRY(snapshots.folder().prune(cluster, keep.here));
-  if (bucket) {
-    const backup::SnapshotFiles there = TRY(backup::list_snapshots(*bucket, cluster));
-    TRY(backup::prune_bucket(*bucket, snapshots.folder(), there,
-                             backup::superfluous(there, cluster, keep.in_bucket, now)));
+  for (const std::string& saved_kind : kinds_to_prune(options)) {
+    keep.here.saved_kind = keep.in_bucket.saved_kind = saved_kind;
+    TRY(snapshots.folder().prune(cluster, keep.here));
+    if (bucket) {
+      const backup::SnapshotFiles there = TRY(backup::list_snapshots(*bucket, cluster));
+      TRY(backup::prune_bucket(*bucket, snapshots.folder(), there,
+                               backup::superfluous(there, cluster, keep.in_bucket, now)));
+    }
   }
   return list_snapshots(snapshots, bucket);
 }
@@ -140,8 +144,8 @@ Status run_verb(const Options& options) {
 
 std::vector<Option> snapshot_options() {
   std::vector<Option> out = all_options();
-  out.push_back(
-      {"name", 0, OptionType::kString, "manual", "Snapshots", "Prefix of the new snapshot's file name", "NAME"});
+  out.push_back({"name", 0, OptionType::kString, "manual", "Snapshots",
+                 "Prefix of the new snapshot's file name, or of the saved snapshots to prune", "NAME"});
   out.push_back({"revision", 0, OptionType::kInt, "0", "Snapshots",
                  "Datastore revision to restore; 0 means the snapshot's latest"});
   out.push_back({"new-identity", 0, OptionType::kBool, "false", "Snapshots",

@@ -10,11 +10,16 @@ namespace {
 
 constexpr std::string_view kFromMark = ".from", kSealedEnd = ".sealed";
 
-// Of the cluster's automatic ones, the newest first.
-SnapshotFiles automatic_ones(const SnapshotFiles& files, const std::string& cluster) {
+// What precedes the time and the revision; empty for an automatic one.
+std::string saved_kind_of(const std::string& name) {
+  return is_automatic(name) ? "" : name.substr(0, name.rfind('-', name.rfind('-') - 1));
+}
+
+// The cluster's snapshots that were saved as `saved_kind`, or else its automatic ones. The newest is first.
+SnapshotFiles series_of(const SnapshotFiles& files, const std::string& cluster, const std::string& saved_kind = "") {
   SnapshotFiles found;
   for (const SnapshotFile& f : files)
-    if (is_automatic(f.name) && f.cluster == cluster)
+    if (is_automatic(f.name) == saved_kind.empty() && saved_kind_of(f.name) == saved_kind && f.cluster == cluster)
       found.insert(std::ranges::find_if(
                        found, [&](auto& o) { return std::tie(o.revision, o.name) < std::tie(f.revision, f.name); }),
                    f);
@@ -73,7 +78,7 @@ std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name) {
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now) {
   SnapshotFiles gone;
   size_t place = 0, upgrades = 0, regular = 0;
-  for (const SnapshotFile& f : automatic_ones(files, cluster)) {
+  for (const SnapshotFile& f : series_of(files, cluster, keep.saved_kind)) {
     // Each server takes one before its upgrade, and all share a bucket: these must not push out the days before.
     const bool has_room =
         f.name.starts_with("upgrade-") ? upgrades++ == 0 || place < keep.count : regular++ < keep.count;
@@ -86,7 +91,7 @@ SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Reten
 
 SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,
                      WallTime now) {
-  SnapshotFiles lacking = automatic_ones(here, cluster);
+  SnapshotFiles lacking = series_of(here, cluster);
   std::erase_if(there, [&](auto& f) { return f.cluster != cluster; });
   std::erase_if(lacking, [&](auto& f) { return has_name(there, f.name); });
   there.insert(there.end(), lacking.begin(), lacking.end());
@@ -95,8 +100,8 @@ SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::
   return lacking;
 }
 
-std::optional<SnapshotFile> newest_automatic(const SnapshotFiles& files, const std::string& cluster) {
-  const SnapshotFiles found = automatic_ones(files, cluster);
+std::optional<SnapshotFile> newest_of_series(const SnapshotFiles& files, const SnapshotFile& member) {
+  const SnapshotFiles found = series_of(files, member.cluster, saved_kind_of(member.name));
   return found.empty() ? std::nullopt : std::optional(found.front());
 }
 

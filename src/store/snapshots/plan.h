@@ -38,7 +38,8 @@ std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name);
 
 struct Retention {
   size_t count = 0;
-  seconds age{0};  // 0: any
+  seconds age{0};            // 0: any
+  std::string saved_kind{};  // If set, it applies to the snapshots that were saved so, instead of the automatic ones.
 };
 // The cluster's automatic ones that are too many or too old. The newest is never too old, and the last from before an
 // upgrade never one too many: it is the way back. Those from before upgrades take no other's place.
@@ -47,8 +48,8 @@ SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Reten
 SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,
                      WallTime now);
 
-// The newest automatic one, which has to be intact before any is pruned.
-std::optional<SnapshotFile> newest_automatic(const SnapshotFiles& files, const std::string& cluster);
+// The newest of those that count together with `member`. It has to be intact before any of them is pruned.
+std::optional<SnapshotFile> newest_of_series(const SnapshotFiles& files, const SnapshotFile& member);
 // Null if the cluster has none.
 const SnapshotFile* newest_of(const SnapshotFiles& files, const std::string& cluster);
 // Is it time for the next daily one? Nothing is due while nothing has changed.

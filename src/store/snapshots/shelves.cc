@@ -101,8 +101,8 @@ Result<SnapshotFile> SnapshotFolder::add(const std::string& kind,
 
 Status SnapshotFolder::prune(const std::string& cluster, Retention keep) const {
   const SnapshotFiles files = list(), expired = superfluous(files, cluster, keep, clock_.now());
-  const auto newest = newest_automatic(files, cluster);
-  if (expired.empty() || !newest) return {};
+  const auto newest = expired.empty() ? std::nullopt : newest_of_series(files, expired.front());
+  if (!newest) return {};
   if (const auto checked = store::check_snapshot(path_of(newest->name)); !checked)
     return not_pruned(*newest, checked.error());
   for (const SnapshotFile& file : expired) TRY(os::remove_file(path_of(file.name)));
@@ -128,7 +128,7 @@ Status send_snapshot(Bucket& bucket, const SnapshotFolder& folder, const Snapsho
 
 Status prune_bucket(Bucket& bucket, const SnapshotFolder& folder, const SnapshotFiles& there,
                     const SnapshotFiles& expired, const std::string& just_sent) {
-  const auto newest = expired.empty() ? std::nullopt : newest_automatic(there, expired.front().cluster);
+  const auto newest = expired.empty() ? std::nullopt : newest_of_series(there, expired.front());
   if (!newest) return {};
   if (Status read = newest->name == just_sent ? Status() : bucket.verify(name_in_bucket(*newest)); !read) {
     if (!read.error().is(Reason::kInvalid) && !read.error().is(Reason::kBadRequest)) return read;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Snapshots are taken on schedule and reach a bucket, whatever that does meanwhile; they bring a cluster back on another machine:
 as it was, as of a revision, or as a new one."""
-import contextlib, os, sqlite3, sys, tarfile
+import contextlib, os, sqlite3, sys, tarfile, time
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../control/servers"))
 from servers import *
 from s3_server import S3, ACCESS, SECRET
@@ -109,9 +109,23 @@ a.stop()
 check(a.process.returncode == 0, "a bucket that says nothing does not keep it from stopping")
 s3.awake.set()
 
+
+def save_three(name):
+    """Returns the name of the last."""
+    for _ in range(3):
+        saved = poll(lambda: (said := snapshot(a, "save", name, *s3.flags)).startswith("saved") and said.split()[1])
+        poll(lambda: time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()) not in saved)
+    return saved
+
+
 before = on_disk()
-check(snapshot(a, "prune", "--name", "mine", "--snapshot-retention", "1").startswith("Warning: nothing was pruned") and on_disk() == before,
-      "pruning by the name of saved snapshots deletes no scheduled one")
+longer = snapshot(a, "save", "export-old").split()[1]
+last = save_three("export")
+snapshot(a, "prune", "--name", "export", "--snapshot-retention", "1", *s3.flags)
+check(set(on_disk()) == {*before, longer, last} and len(s3.names("/export-")) == 1, f"prune --name prunes only what was saved under that name: {on_disk()}")
+last = save_three("daily")
+snapshot(a, "prune", "--name", "daily", "--snapshot-retention", "2")
+check(last in on_disk() and len([name for name in on_disk() if name.startswith("daily-saved-")]) == 2, "also under a name of automatic ones")
 
 # ---- retention, when the newest is damaged
 newest = sorted(glob.glob(a.data + "/server/snapshots/scheduled-*.db"))[-1]
