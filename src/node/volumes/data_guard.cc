@@ -5,6 +5,7 @@
 #include "kube/api/estate.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_recovery.h"
+#include "lib/base/strings.h"
 #include "node/common/files.h"
 #include "node/volumes/filling.h"
 #include "node/volumes/uses.h"
