@@ -46,7 +46,8 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 
 bool have_same_generator(const ObjectId& one, const ObjectId& other) {
   const std::string_view stem = name_before_hash(one.name);
-  return one.holds_only_values() && one.kind == other.kind && !stem.empty() && stem == name_before_hash(other.name);
+  return one.holds_only_values() && one.kind == other.kind && one.ns == other.ns && !stem.empty() &&
+         stem == name_before_hash(other.name);
 }
 
 // The hash makes the name unique, so any field that has it is a reference.

@@ -14,7 +14,7 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 bool is_kept(const Json& object);
 // Whether the kind is known to lose no data when an object that is not kept is deleted. Most custom kinds are not.
 bool holds_no_data(const ObjectId& id);
-// Whether both are ConfigMaps or Secrets whose names differ only in the hash of a kustomize generator.
+// Whether both are ConfigMaps or Secrets of one namespace whose names differ only in the hash of a kustomize generator.
 bool have_same_generator(const ObjectId& one, const ObjectId& other);
 // Whether a Pod or Job may still start a container that needs the generated object of that name.
 bool needs_generated(const Json& pod_or_job, const std::string& name);

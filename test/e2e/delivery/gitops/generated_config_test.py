@@ -2,7 +2,7 @@
 """The former version of a generated ConfigMap or Secret is pruned only when no pod or Job needs it."""
 import json
 
-from follower import CORE, Follower, git, manifest
+from follower import APPS, CORE, Follower, git, manifest
 from lib import check, done
 
 JOBS = "/apis/batch/v1/namespaces/default/jobs"
@@ -49,12 +49,32 @@ check(generated() == [], "objects without a successor are pruned at once")
 
 def larger_revision(value):
     generators = [{"name": f"conf-{n}", "literals": [f"value={value}"]} for n in range(4)]
-    return {"kustomization.yaml": json.dumps({"namespace": "default", "resources": ["accounts.yaml"], "configMapGenerator": generators}),
+    return {"kustomization.yaml": json.dumps({"resources": ["accounts.yaml"], "configMapGenerator": generators}),
             "accounts.yaml": "\n---\n".join(manifest("v1", "ServiceAccount", f"app-{n}") for n in range(10))}
 
 
 s.becomes("a larger revision is applied", "Synced", s.push(larger_revision(0)))
-s.must("POST", CORE + "pods", {"metadata": {"name": "lasting"}, "spec": pod_spec("configMapRef", generated()[0])})
+lasting = generated()[0]
+s.must("POST", CORE + "pods", {"metadata": {"name": "lasting"}, "spec": pod_spec("configMapRef", lasting)})
 for value in range(1, 6):
     s.becomes("an object that stays for a pod does not make pruneLimit hold later commits", "Synced", s.push(larger_revision(value)))
+check(lasting in generated(), "it also stays if the kustomization names no namespace")
+
+
+def revision_for(tenants):
+    return {"kustomization.yaml": json.dumps({"configMapGenerator": [{"name": "conf", "namespace": ns, "literals": [f"ns={ns}"]} for ns in tenants]})}
+
+
+tenants = [f"tenant-{n}" for n in range(10)]
+for ns in tenants:
+    s.namespace(ns)
+s.must("DELETE", CORE + "pods/lasting")
+s.patch(APPS + "gitops", {"spec": {"pruneLimit": "100%"}})
+s.becomes("ten namespaces get a ConfigMap each", "Synced", s.push(revision_for(tenants)))
+s.patch(APPS + "gitops", {"spec": {"pruneLimit": "50%"}})
+for ns in tenants[1:6]:
+    (name,) = [one["metadata"]["name"] for one in s.get(f"/api/v1/namespaces/{ns}/configmaps")["items"] if one["metadata"]["name"].startswith("conf-")]
+    s.must("POST", f"/api/v1/namespaces/{ns}/pods", {"metadata": {"name": "p"}, "spec": pod_spec("configMapRef", name)})
+s.push(revision_for(tenants[:1]))
+s.until("another namespace's ConfigMap is no successor", lambda: "9 of 10 objects would be deleted" in s.get(APPS + "gitops")["status"]["message"])
 done()
