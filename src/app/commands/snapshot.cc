@@ -66,22 +66,24 @@ Status delete_snapshot(const Snapshots& snapshots, backup::Bucket* bucket, const
   return {};
 }
 
-// As in k3s, --name selects the snapshots that were saved under it. An empty kind stands for the automatic ones, which
-// k3s names "etcd-snapshot".
-std::vector<std::string> kinds_to_prune(const Options& options) {
-  const std::string name = options.given("name") ? options.text("name") : "", kind = backup::kind_of_saved(name);
-  if (name == "etcd-snapshot" || kind != name) return {"", kind};
-  return {kind};
-}
-
 Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const Options& options, WallTime now) {
+  // In k3s, --name selects the snapshots to prune, and the scheduled ones are named "etcd-snapshot".
+  const std::string name = options.source("name") == "--name" ? options.text("name") : "";
+  std::vector<std::string> saved_kinds{""};  // The empty one stands for the automatic snapshots.
+  if (backup::kind_of_saved(name) != name) {
+    saved_kinds.push_back(backup::kind_of_saved(name));  // Scripts for earlier releases rely on it.
+  } else if (!name.empty() && name != "etcd-snapshot") {
+    std::cerr << "Warning: nothing was pruned, because prune does not delete the snapshots that were saved as "
+              << in_quotes(name) << ". Use `skerry snapshot delete` for those, or omit --name\n";
+    return {};
+  }
   backup::SnapshotSettings keep = TRY(snapshot_settings(options));
   const std::string cluster = snapshots.of_store().cluster;
   if (keep.here.count == 0 || cluster.empty())
     return Error(Reason::kBadRequest,
                  "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
                  "delete` instead");
-  for (const std::string& saved_kind : kinds_to_prune(options)) {
+  for (const std::string& saved_kind : saved_kinds) {
     keep.here.saved_kind = keep.in_bucket.saved_kind = saved_kind;
     TRY(snapshots.folder().prune(cluster, keep.here));
     if (bucket) {
@@ -144,8 +146,8 @@ Status run_verb(const Options& options) {
 
 std::vector<Option> snapshot_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"name", 0, OptionType::kString, "manual", "Snapshots",
-                 "Prefix of the new snapshot's file name, or of the saved snapshots to prune", "NAME"});
+  out.push_back(
+      {"name", 0, OptionType::kString, "manual", "Snapshots", "Prefix of the new snapshot's file name", "NAME"});
   out.push_back({"revision", 0, OptionType::kInt, "0", "Snapshots",
                  "Datastore revision to restore; 0 means the snapshot's latest"});
   out.push_back({"new-identity", 0, OptionType::kBool, "false", "Snapshots",

@@ -10,9 +10,11 @@ namespace {
 
 constexpr std::string_view kFromMark = ".from", kSealedEnd = ".sealed";
 
-// What precedes the time and the revision; empty for an automatic one.
+// What precedes the time and the revision. Empty for an automatic one, and for a file that a user has renamed.
 std::string saved_kind_of(const std::string& name) {
-  return is_automatic(name) ? "" : name.substr(0, name.rfind('-', name.rfind('-') - 1));
+  const SnapshotFile parsed = snapshot_named(name);
+  const std::string end = "-" + compact_time(parsed.taken) + "-r" + std::to_string(parsed.revision);
+  return !is_automatic(name) && name.ends_with(end) ? name.substr(0, name.size() - end.size()) : "";
 }
 
 // The cluster's snapshots that were saved as `saved_kind`, or else its automatic ones. The newest is first.

@@ -50,6 +50,15 @@ TEST_CASE("snapshots: one that a user saves stays, even if its name starts like 
   CHECK(names(superfluous(files, "one", {1}, hour(7))) == "daily-20260104T000000Z-r40");
 }
 
+TEST_CASE("snapshots: the retention of saved ones leaves other names and renamed files alone") {
+  const SnapshotFiles files = {taken("daily-saved-20260101T000000Z-r10", 10, 1), taken("daily-saved-2026-keep", 20, 2),
+                               taken("daily-20260103T000000Z-r30", 30, 3),
+                               taken("daily-saved-old-20260104T000000Z-r40", 40, 4),
+                               taken("daily-saved-20260105T000000Z-r50", 50, 5)};
+  CHECK(names(superfluous(files, "one", {.count = 1, .saved_kind = "daily-saved"}, hour(6))) ==
+        "daily-saved-20260101T000000Z-r10");
+}
+
 TEST_CASE("snapshots: the upgrade of several servers leaves the days before it") {
   const SnapshotFiles files = {taken("daily-a", 10, 1),   taken("daily-b", 20, 2),   taken("daily-c", 30, 3),
                                taken("upgrade-d", 40, 4), taken("upgrade-e", 50, 4), taken("upgrade-f", 60, 4)};

@@ -118,14 +118,13 @@ def save_three(name):
     return saved
 
 
-before = on_disk()
-longer = snapshot(a, "save", "export-old").split()[1]
-last = save_three("export")
-snapshot(a, "prune", "--name", "export", "--snapshot-retention", "1", *s3.flags)
-check(set(on_disk()) == {*before, longer, last} and len(s3.names("/export-")) == 1, f"prune --name prunes only what was saved under that name: {on_disk()}")
 last = save_three("daily")
-snapshot(a, "prune", "--name", "daily", "--snapshot-retention", "2")
-check(last in on_disk() and len([name for name in on_disk() if name.startswith("daily-saved-")]) == 2, "also under a name of automatic ones")
+before = on_disk()
+check(snapshot(a, "prune", "--name", "mine", "--snapshot-retention", "1").startswith("Warning: nothing was pruned") and on_disk() == before,
+      "pruning by the name of other saved snapshots deletes nothing")
+snapshot(a, "prune", "--name", "daily", "--snapshot-retention", "2", *s3.flags)
+check(last in on_disk() and len([name for name in on_disk() if name.startswith("daily-saved-")]) == len(s3.names("/daily-saved-")) == 2,
+      f"those that were saved as daily are pruned by that name: {on_disk()}")
 
 # ---- retention, when the newest is damaged
 newest = sorted(glob.glob(a.data + "/server/snapshots/scheduled-*.db"))[-1]
