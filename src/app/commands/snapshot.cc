@@ -9,6 +9,7 @@
 #include "app/config/snapshot_settings.h"
 #include "app/node/sealing.h"
 #include "control/cluster/snapshots.h"
+#include "lib/base/strings.h"
 #include "lib/os/files.h"
 
 namespace skerry::app {

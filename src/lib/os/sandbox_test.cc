@@ -23,7 +23,11 @@ int exit_code_of(const std::function<int()>& child) {
 
 bool is_refused(long result) { return result < 0 && errno == EPERM; }
 
-TEST_CASE("sandbox: no helper reaches files, UNIX sockets or other processes" * doctest::skip(kSanitized)) {
+TEST_CASE("sandbox: no helper reaches files, UNIX sockets or other processes") {
+  if (kSanitized) {
+    MESSAGE("skipped: a sanitizer needs system calls that the sandbox refuses");
+    return;
+  }
   const pid_t parent = ::getpid();
   for (const Helper helper : {Helper::kDns, Helper::kIngress, Helper::kVolume, Helper::kRender, Helper::kWitness}) {
     CAPTURE(helper);
