@@ -25,7 +25,7 @@ bool is_refused(long result) { return result < 0 && errno == EPERM; }
 
 TEST_CASE("sandbox: no helper reaches files, UNIX sockets or other processes") {
   if (kSanitized) {
-    MESSAGE("skipped: a sanitizer needs system calls that the sandbox refuses");
+    MESSAGE("skipped: a sanitizer build does not confine most helpers");
     return;
   }
   const pid_t parent = ::getpid();
