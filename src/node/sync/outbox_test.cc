@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "node/sync/test_server.h"
 
 using namespace skerry;
@@ -204,8 +206,11 @@ TEST_CASE("outbox: all that waits is sent as soon as the server is back") {
     life.outbox.put_status("default", "p" + std::to_string(i), "u" + std::to_string(i),
                            make_bytes(R"({"phase":"Running"})"));
   server.be(Mood::kAnswers);
-  CHECK(eventually([&] { return server.heard().size() == 20; }));
+  // A pod whose status was on its way at that moment is also read again.
+  const auto patches = [&] { return std::ranges::count(server.requests(), api::Verb::kPatch, &api::Request::verb); };
+  CHECK(eventually([&] { return patches() >= 20; }));
   life.outbox.stop();
+  CHECK(patches() == 20);
 }
 
 TEST_CASE("outbox: a pod's end is sent again, once, if the server is restored during the send") {
