@@ -238,7 +238,9 @@ for number in range(3):
     held.append(websocket(plain()))
     replace_executable()
     takes_updates("replaced-%d" % number)
-check(len(proxies()) == 4 and [echoes(sock) for sock in held] == [False, True, True, True], "at most three old processes drain, and the oldest is ended")
+s.until("the oldest process is ended once the newest serves", lambda: first not in proxies())
+found = proxies(), [echoes(sock) for sock in held]
+check(len(found[0]) == 4 and found[1] == [False, True, True, True], f"at most three old processes drain: {found}")
 for sock in held[2:]:
     sock.close()
 for connection in kept, kept_secure:
