@@ -10,12 +10,16 @@ namespace {
 
 constexpr std::string_view kFromMark = ".from", kSealedEnd = ".sealed";
 
-// What precedes the time and the revision. Empty for an automatic one, and for a file that a user has renamed.
-std::string saved_kind_of(const std::string& name) {
+bool is_automatic_kind(std::string_view kind) { return kind == "daily" || kind == "scheduled" || kind == "upgrade"; }
+
+// What precedes the time and the revision. Empty for a file that a user has renamed.
+std::string kind_of(const std::string& name) {
   const SnapshotFile parsed = snapshot_named(name);
   const std::string end = "-" + compact_time(parsed.taken) + "-r" + std::to_string(parsed.revision);
-  return !is_automatic(name) && name.ends_with(end) ? name.substr(0, name.size() - end.size()) : "";
+  return name.ends_with(end) ? name.substr(0, name.size() - end.size()) : "";
 }
+
+std::string saved_kind_of(const std::string& name) { return is_automatic(name) ? "" : kind_of(name); }
 
 // The cluster's snapshots that were saved as `saved_kind`, or else its automatic ones. The newest is first.
 SnapshotFiles series_of(const SnapshotFiles& files, const std::string& cluster, const std::string& saved_kind = "") {
@@ -53,13 +57,9 @@ SnapshotFile snapshot_named(std::string name) {
   return file;
 }
 
-bool is_automatic(const std::string& name) {
-  // The time and the revision follow one hyphen each. With more, a user has chosen a name such as "upgrade-to-v2".
-  if (std::ranges::count(name, '-') > 2) return false;
-  return name.starts_with("daily-") || name.starts_with("scheduled-") || name.starts_with("upgrade-");
-}
+bool is_automatic(const std::string& name) { return is_automatic_kind(kind_of(name)); }
 
-std::string kind_of_saved(const std::string& name) { return is_automatic(name + "-time-r1") ? name + "-saved" : name; }
+std::string kind_of_saved(const std::string& name) { return is_automatic_kind(name) ? name + "-saved" : name; }
 
 std::string name_in_bucket(const SnapshotFile& file) {
   return file.cluster + "/" + file.name + std::string(kFromMark) + std::to_string(file.oldest) +

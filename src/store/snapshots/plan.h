@@ -27,7 +27,7 @@ using SnapshotFiles = std::vector<SnapshotFile>;
 std::string compact_time(WallTime time);  // "20261217T030000Z"
 // With what its name tells: revision and time, or 0.
 SnapshotFile snapshot_named(std::string name);
-// "daily", "scheduled" and "upgrade" are taken by themselves.
+// "daily", "scheduled" or "upgrade", then the time and the revision. Retention deletes no other file on its own.
 bool is_automatic(const std::string& name);
 // How the name of a snapshot begins that a user saves as `name`, so that it is not taken for an automatic one.
 std::string kind_of_saved(const std::string& name);

@@ -17,6 +17,15 @@ SnapshotFile taken(const std::string& name, int64_t revision, int64_t hour, cons
       .name = name, .cluster = cluster, .revision = revision, .taken = WallTime(std::chrono::hours(hour)), .bytes = 1};
 }
 WallTime hour(int64_t h) { return WallTime(std::chrono::hours(h)); }
+SnapshotFile automatic(const std::string& kind, int64_t revision, int64_t h, const std::string& cluster = "one") {
+  return taken(kind + "-" + compact_time(hour(h)) + "-r" + std::to_string(revision), revision, h, cluster);
+}
+// Each file as KIND@REVISION.
+std::string brief(const SnapshotFiles& files) {
+  std::vector<std::string> all;
+  for (const auto& f : files) all.push_back(f.name.substr(0, f.name.find('-')) + "@" + std::to_string(f.revision));
+  return join(all, " ");
+}
 std::string names(const SnapshotFiles& files) {
   std::vector<std::string> all;
   for (auto& f : files) all.push_back(f.name);
@@ -26,20 +35,20 @@ std::string names(const SnapshotFiles& files) {
 
 TEST_CASE("snapshots: a cluster's oldest automatic ones go; what somebody saved stays, and what is another's") {
   // The clock was wrong when revision 30 was saved.
-  const std::vector<SnapshotFile> files = {taken("daily-a", 10, 100),
+  const std::vector<SnapshotFile> files = {automatic("daily", 10, 100),
                                            taken("manual-b", 5, 90),
-                                           taken("daily-c", 30, 1),
-                                           taken("upgrade-d", 20, 120),
-                                           taken("daily-e", 9000, 50, "another"),
-                                           taken("daily-f", 1, 50, "another"),
-                                           taken("daily-g", 1, 50, "")};
+                                           automatic("daily", 30, 1),
+                                           automatic("upgrade", 20, 120),
+                                           automatic("daily", 9000, 50, "another"),
+                                           automatic("daily", 1, 50, "another"),
+                                           automatic("daily", 1, 50, "")};
   CHECK(names(superfluous(files, "one", {5}, hour(130))) == "");
   CHECK(names(superfluous(files, "one", {2}, hour(130))) == "");
-  CHECK(names(superfluous(files, "one", {1}, hour(130))) == "daily-a");  // the way back stays
+  CHECK(brief(superfluous(files, "one", {1}, hour(130))) == "daily@10");  // the way back stays
   CHECK(names(superfluous(files, "new", {0}, hour(130))) == "");
   const seconds day = std::chrono::hours(24);
-  CHECK(names(superfluous(files, "one", {5, day}, hour(130))) == "daily-a");
-  CHECK(names(superfluous(files, "one", {5, day}, hour(900))) == "upgrade-d daily-a");  // never the newest
+  CHECK(brief(superfluous(files, "one", {5, day}, hour(130))) == "daily@10");
+  CHECK(brief(superfluous(files, "one", {5, day}, hour(900))) == "upgrade@20 daily@10");  // never the newest
 }
 
 TEST_CASE("snapshots: one that a user saves stays, even if its name starts like an automatic one") {
@@ -48,6 +57,14 @@ TEST_CASE("snapshots: one that a user saves stays, even if its name starts like 
       taken("scheduled-outage-20260103T000000Z-r30", 30, 3), taken("daily-20260104T000000Z-r40", 40, 4),
       taken("upgrade-20260105T000000Z-r50", 50, 5),          taken("daily-20260106T000000Z-r60", 60, 6)};
   CHECK(names(superfluous(files, "one", {1}, hour(7))) == "daily-20260104T000000Z-r40");
+}
+
+TEST_CASE("snapshots: an automatic one stays once a user has renamed it") {
+  SnapshotFiles files = {automatic("daily", 50, 5), automatic("daily", 60, 6)};
+  for (const char* name : {"daily-keep", "upgrade-good", "scheduled-before-move", "daily-20260101T000000Z-r10.keep",
+                           "daily-20260101T000000Z-r10 (copy)", "daily-keep-r10", "daily-20260101T000000Z"})
+    files.push_back(taken(name, 10, 1));
+  CHECK(brief(superfluous(files, "one", {1}, hour(7))) == "daily@50");
 }
 
 TEST_CASE("snapshots: the retention of saved ones leaves other names and renamed files alone") {
@@ -60,18 +77,18 @@ TEST_CASE("snapshots: the retention of saved ones leaves other names and renamed
 }
 
 TEST_CASE("snapshots: the upgrade of several servers leaves the days before it") {
-  const SnapshotFiles files = {taken("daily-a", 10, 1),   taken("daily-b", 20, 2),   taken("daily-c", 30, 3),
-                               taken("upgrade-d", 40, 4), taken("upgrade-e", 50, 4), taken("upgrade-f", 60, 4)};
-  CHECK(names(superfluous(files, "one", {2}, hour(5))) == "upgrade-d daily-a");
+  const SnapshotFiles files = {automatic("daily", 10, 1),   automatic("daily", 20, 2),   automatic("daily", 30, 3),
+                               automatic("upgrade", 40, 4), automatic("upgrade", 50, 4), automatic("upgrade", 60, 4)};
+  CHECK(brief(superfluous(files, "one", {2}, hour(5))) == "upgrade@40 daily@10");
 }
 
 TEST_CASE("snapshots: the bucket is sent what it lacks and would keep") {
-  const SnapshotFiles here = {taken("daily-a", 10, 1), taken("daily-b", 20, 2), taken("daily-c", 30, 3),
+  const SnapshotFiles here = {automatic("daily", 10, 1), automatic("daily", 20, 2), automatic("daily", 30, 3),
                               taken("manual-d", 40, 4)};
-  CHECK(names(unsent(here, {}, "one", {2}, hour(5))) == "daily-c daily-b");
-  CHECK(names(unsent(here, {taken("daily-c", 30, 3)}, "one", {2}, hour(5))) == "daily-b");
-  CHECK(names(unsent(here, {taken("daily-x", 35, 3)}, "one", {2}, hour(5))) == "daily-c");
-  CHECK(names(unsent(here, {taken("daily-c", 30, 3, "another")}, "one", {1}, hour(5))) == "daily-c");
+  CHECK(brief(unsent(here, {}, "one", {2}, hour(5))) == "daily@30 daily@20");
+  CHECK(brief(unsent(here, {automatic("daily", 30, 3)}, "one", {2}, hour(5))) == "daily@20");
+  CHECK(brief(unsent(here, {automatic("daily", 35, 3)}, "one", {2}, hour(5))) == "daily@30");
+  CHECK(brief(unsent(here, {automatic("daily", 30, 3, "another")}, "one", {1}, hour(5))) == "daily@30");
 }
 
 TEST_CASE("snapshots: a name in the bucket tells all that is listed, and only such names count") {
