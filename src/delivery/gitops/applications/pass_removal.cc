@@ -57,8 +57,7 @@ std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<
 bool ApplicationPass::is_still_needed(const ObjectId& id) {
   constexpr seconds kLookAgain{60};  // The user may have ended between the list and the start of the watch.
   // One that has no successor is part of a removal, which pruneLimit must judge as a whole.
-  const auto is_successor = [&](const Release::Item& item) { return have_same_generator(id, item.id); };
-  if (std::ranges::none_of(current_->items, is_successor)) return false;
+  if (!has_successor(*current_, id)) return false;
   for (const api::Gvr& gvr : {api::kJobs, api::kPods}) {
     const auto users = account_.client().list(gvr, id.ns);
     if (!users && users.error().is(Reason::kForbidden)) continue;

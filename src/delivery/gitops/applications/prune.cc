@@ -4,6 +4,7 @@
 
 #include "delivery/render/flux_options.h"
 #include "kube/api/catalog.h"
+#include "kube/api/pod.h"
 #include "lib/base/strings.h"
 
 namespace skerry::gitops {
@@ -23,13 +24,8 @@ bool has_string(const Json& value, const std::string& text) {
 }
 
 bool has_ended(const Json& pod_or_job) {
-  const Json& status = json::find(pod_or_job, "status");
-  const auto is_end = [](const std::string& state) {
-    return state == "Succeeded" || state == "Complete" || state == "Failed";
-  };
-  for (const Json& condition : json::list_of(status, "conditions"))
-    if (json::str(condition, "status") == "True" && is_end(json::str(condition, "type"))) return true;
-  return is_end(json::str(status, "phase")) || is_being_deleted(pod_or_job);
+  return api::is_pod_terminal(pod_or_job) || api::condition_is_true(pod_or_job, "Complete") ||
+         api::condition_is_true(pod_or_job, "Failed") || is_being_deleted(pod_or_job);
 }
 
 }  // namespace
@@ -48,6 +44,11 @@ bool have_same_generator(const ObjectId& one, const ObjectId& other) {
   const std::string_view stem = name_before_hash(one.name);
   return one.holds_only_values() && one.kind == other.kind && one.ns == other.ns && !stem.empty() &&
          stem == name_before_hash(other.name);
+}
+
+bool has_successor(const Release& release, const ObjectId& id) {
+  return std::ranges::any_of(release.items,
+                             [&](const Release::Item& item) { return have_same_generator(id, item.id); });
 }
 
 // The hash makes the name unique, so any field that has it is a reference.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/applications/release.h"
 #include "lib/json/json.h"
 
 namespace skerry::gitops {
@@ -16,6 +17,8 @@ bool is_kept(const Json& object);
 bool holds_no_data(const ObjectId& id);
 // Whether both are ConfigMaps or Secrets of one namespace whose names differ only in the hash of a kustomize generator.
 bool have_same_generator(const ObjectId& one, const ObjectId& other);
+// Whether the release has an object of the same generator.
+bool has_successor(const Release& release, const ObjectId& id);
 // Whether a Pod or Job may still start a container that needs the generated object of that name.
 bool needs_generated(const Json& pod_or_job, const std::string& name);
 // Whether Flux's annotation or label asks for the object to be neither changed nor removed.

@@ -171,9 +171,8 @@ void Record::begin(const std::string& id, const Release& release, const std::str
     known[entry.id.key()] = &entry;
     deferred += entry.leaving && !entry.held ? 1 : 0;
     // A replaced generated object may wait for its pods through many revisions. It is no removal in several parts.
-    const auto is_successor = [&](const Release::Item& item) { return have_same_generator(entry.id, item.id); };
     still_leaving = still_leaving || (entry.leaving && !wanted.contains(entry.id.key()) &&
-                                      (entry.held || std::ranges::none_of(release.items, is_successor)));
+                                      (entry.held || !has_successor(release, entry.id)));
   }
   std::vector<Entry> all;
   for (const Release::Item& item : release.items) {
