@@ -99,7 +99,7 @@ second.start()
 lan.until("then the replacement is not refused", lambda: "this host has replaced the node" in Path(second.log).read_text())
 check("keep the old host's disk" in Path(second.log).read_text(), "but the server does not approve a request that it cannot verify")
 
-note = Path(second.data, "agent/volumes/note")
+note = Path(second.data, "agent/local-path/note")
 note.parent.mkdir()
 note.touch()
 uninstall(second, "--default-local-storage-path", str(note.parent))
