@@ -31,7 +31,8 @@ define fuzz_rules
 $(B)/fuzz_$(call fuzz_target,$1): $(call fuzz_inputs,$1)
 	$$(link) -fsanitize=fuzzer
 endef
-$(foreach f,$(FUZZ_SOURCES),$(eval $(call fuzz_rules,$f)))
+# A source has no target name until make has generated the list of modules.
+$(foreach f,$(FUZZ_SOURCES),$(if $(call fuzz_target,$f),$(eval $(call fuzz_rules,$f))))
 
 fuzz-programs: $(FUZZ_PROGRAMS)
 fuzz-run: $(FUZZ_PROGRAMS)
