@@ -135,6 +135,7 @@ Status ControlPlaneProcess::check_presence() const {
 
 Json ControlPlaneProcess::check_datastore(bool is_requested) const {
   Json result = datastore_probe_->check(is_requested);
+  add_shortage(result, store_->stats());
   if (membership_) add_witness_fault(result, membership_->node().status().witness);
   if (membership_ && presence_)
     add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());

@@ -82,6 +82,12 @@ void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& server
     if (!server.serves) result["silentServers"].push_back(server.name);
 }
 
+void add_shortage(Json& result, const store::Store::Stats& stats) {
+  if (stats.limit_bytes <= 0 || stats.bytes_stored < stats.limit_bytes - stats.limit_bytes / 10) return;
+  result["storedBytes"] = stats.bytes_stored;
+  result["limitBytes"] = stats.limit_bytes;
+}
+
 void add_witness_fault(Json& result, const raft::witness::Report& report) {
   for (const auto& reach : report.reach)
     if (reach.trouble && !reach.trouble->empty()) result["witnessFault"] = *reach.trouble;

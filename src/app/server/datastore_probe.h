@@ -52,6 +52,7 @@ void add_member_faults(Json& result, const raft::Members& members, raft::MemberI
                        const std::vector<KnownServer>& servers);
 void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& servers,
                             const std::vector<std::string>& missing);
+void add_shortage(Json& result, const store::Store::Stats& stats);
 void add_witness_fault(Json& result, const raft::witness::Report& report);
 
 }  // namespace skerry::app

@@ -26,13 +26,14 @@ Causes server_causes(const Json& slice, const Json& nodes);
 // `failingDisks` with its error, in `silentServers` if its heartbeats have stopped, or in `missingServers` if the list
 // of servers lacks it. With etcd, the last two are about the registered servers.
 // `witnessFault` is the error of a server that cannot use the witness. `snapshotFaults` has the messages of this
-// server's lasting failures to take or upload snapshots, by reason.
+// server's lasting failures to take or upload snapshots, by reason. `storedBytes` and `limitBytes` are there from
+// 90% of store-limit on.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};
 std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
-// Of the other servers, and of this one's snapshots. server_causes() also reports the silent servers, until they go
-// missing after an hour.
+// Of the other servers, and of this one's snapshots and store-limit. server_causes() also reports the silent servers,
+// until they go missing after an hour.
 Causes member_causes(const Json& probe);
 
 std::optional<Cause> upgrade_cause(const Json& plan);

@@ -376,6 +376,7 @@ store::Store::Stats EtcdStore::stats() const {
   Stats stats;
   stats.commits = stats.groups = commits_;
   stats.failures = failures_;
+  stats.limit_bytes = options_.limit_bytes;
   std::lock_guard lock(mutex_);
   stats.bytes_stored = stored_;
   return stats;

@@ -320,6 +320,7 @@ Store::Stats SqliteStore::stats() const {
   s.volatile_commits = volatile_commits_;
   s.failures = failures_;
   s.bytes_stored = stored_now_;
+  s.limit_bytes = options_.limit_bytes;
   for (const char* suffix : {"", "-wal"}) {
     struct stat st;
     if (::stat((options_.path + suffix).c_str(), &st) == 0) s.bytes_on_disk += int64_t{st.st_blocks} * 512;

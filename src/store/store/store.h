@@ -165,6 +165,7 @@ class Store {
     uint64_t failures = 0;
     int64_t bytes_on_disk = 0;
     int64_t bytes_stored = 0;  // what counts against the limit
+    int64_t limit_bytes = 0;   // 0: none
   };
   virtual Stats stats() const = 0;
 };
