@@ -1,6 +1,7 @@
 #include "net/policy/mesh_controller.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <set>
 #include <utility>
@@ -18,6 +19,7 @@ namespace skerry::policy {
 namespace {
 
 constexpr size_t kMaxPolicyBytesOfNamespace = 256 << 10;
+constexpr seconds kRetryInFullStore{5}, kStoreCheckInterval{10};
 constexpr char kAcceptedCondition[] = "skerry.io/Accepted";
 using api::mesh::kEnforcedCondition;
 
@@ -44,12 +46,28 @@ void put_policy_condition(Json& policy, const char* type, const Objection& objec
   policy["status"]["conditions"] = std::move(conditions);
 }
 
-// Returns whether it has changed.
+// This shrinks the object, so even a full store accepts it. Returns whether there were any.
+Result<bool> remove_policy_conditions(client::Client& client, const api::Object& object) {
+  Json policy = object.json();
+  Json others = Json::array();
+  const Json& conditions = json::list_of(json::find(policy, "status"), "conditions");
+  for (const Json& condition : conditions)
+    if (const std::string type = json::str(condition, "type"); type != kAcceptedCondition && type != kEnforcedCondition)
+      others.push_back(condition);
+  if (others.size() == conditions.size()) return false;
+  policy["status"]["conditions"] = std::move(others);
+  const auto written = client.update_status(authorization_policies_gvr(), object.meta().ns, std::move(policy));
+  if (!written && !written.error().is(Reason::kNotFound)) return written.error();
+  return true;
+}
+
+// Returns whether it has written them. If the store has no room for the new conditions, it removes the outdated ones.
 Result<bool> write_policy_status(client::Client& client, const api::Object& object, Json policy) {
   if (policy == object.json()) return false;
   const auto written = client.update_status(authorization_policies_gvr(), object.meta().ns, std::move(policy));
-  if (!written && !written.error().is(Reason::kNotFound)) return written.error();
-  return written.has_value();
+  if (written || written.error().is(Reason::kNotFound)) return written.has_value();
+  if (written.error().is(Reason::kServiceUnavailable) && TRY(remove_policy_conditions(client, object))) return false;
+  return written.error();
 }
 
 Result<std::vector<api::ObjectPtr>> list_if_served(client::Client& client, const api::Gvr& gvr) {
@@ -66,8 +84,9 @@ Result<bool> has_marker(client::Client& client) {
 
 class MeshController final : public client::AddOn, client::Reconciler {
  public:
-  explicit MeshController(client::AddOnContext& context)
+  MeshController(client::AddOnContext& context, std::function<Json()> probe_datastore)
       : context_(context),
+        probe_datastore_(std::move(probe_datastore)),
         is_left_to_istio_(std::ranges::count(context.kinds, authorization_policies_gvr()) == 0),
         events_(context.client, context.executor, "skerry-mesh"),
         controller_("mesh", *this, context.executor) {
@@ -82,6 +101,7 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   void start() override {
+    if (!is_left_to_istio_) controller_.enqueue("store");
     controller_.enqueue("all");
     controller_.start();
   }
@@ -106,7 +126,17 @@ class MeshController final : public client::AddOn, client::Reconciler {
         });
   }
 
-  Result<client::Outcome> reconcile(const client::Key&) override {
+  // At 110% of its limit the store refuses the nodes' updates, so a node that has lost its proxy would go unnoticed.
+  client::Outcome check_store() {
+    const Json probe = probe_datastore_();
+    const int64_t limit = json::integer(probe, "limitBytes");
+    const bool is_exhausted = json::integer(probe, "storedBytes") > limit + limit / 20;
+    if (is_store_exhausted_.exchange(is_exhausted) != is_exhausted) controller_.enqueue("all");
+    return {kStoreCheckInterval};
+  }
+
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    if (key == "store") return check_store();
     if (is_left_to_istio_) {
       TRY(withdraw_mesh(context_.client, context_.clock, "Istio's CRDs are installed, so the mesh is left to Istio"));
       return client::Outcome{};
@@ -116,8 +146,13 @@ class MeshController final : public client::AddOn, client::Reconciler {
       if (api::mesh::has_label(*space)) members[space->meta().name] = Json::array();
     const std::vector<api::ObjectPtr> policies = context_.caches.of(authorization_policies_gvr()).all();
     const std::set<std::string> too_large = assign_policies(policies, members);
-    TRY(publish(members));
-    const Objection unenforced = find_nodes_without_proxy();
+    // No failure may keep another policy's status from being corrected.
+    const std::map<std::string, Error> unpublished = publish(members);
+    Status result = unpublish_all_but(members);
+    if (!unpublished.empty()) result = unpublished.begin()->second;
+    Objection unenforced = find_nodes_without_proxy();
+    if (unenforced.reason.empty() && is_store_exhausted_)
+      unenforced = {"DatastoreFull", "the datastore may refuse the nodes' reports", "Unknown"};
     for (const api::ObjectPtr& policy : policies) {
       const std::string& ns = policy->meta().ns;
       const bool is_root = ns == kMeshRootNamespace;
@@ -125,11 +160,15 @@ class MeshController final : public client::AddOn, client::Reconciler {
       if (is_root ? members.empty() : !members.contains(ns))
         objection = {"NotInMesh", std::string(is_root ? "no namespace has" : "the namespace lacks") + " the label " +
                                       api::mesh::kLabel + "=" + api::mesh::kLabelValue};
+      else if (const auto failed = is_root ? unpublished.begin() : unpublished.find(ns); failed != unpublished.end())
+        objection = {"NotPublished", "the nodes may have older policies: " + failed->second.message, "Unknown"};
       else if (too_large.contains(ns))
         objection = {"TooLarge", "the policies of this namespace exceed 256 KiB, so its pods accept no connections"};
-      TRY(report(*policy, objection));
+      if (Status reported = report(*policy, objection); result) result = std::move(reported);
     }
-    return client::Outcome{};
+    if (result) return client::Outcome{};
+    if (!result.error().is(Reason::kServiceUnavailable)) return result.error();
+    return client::Outcome{kRetryInFullStore};  // The back-off would delay policies long after there is room.
   }
 
   // Returns the namespaces whose policies are too large. Each gets one in their place that allows nothing.
@@ -152,11 +191,23 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   // The marker exists for as long as any identity does, so that withdraw_mesh() can go by it.
-  Status publish(const std::map<std::string, Json>& members) {
+  // Returns the error for each namespace that is not up to date.
+  std::map<std::string, Error> publish(const std::map<std::string, Json>& members) {
+    std::map<std::string, Error> failures;
+    if (members.empty()) return failures;
     client::Client& client = context_.client;
-    if (!members.empty()) TRY(client::put_charter(client, {{"metadata", {{"name", api::mesh::kMarkerName}}}}));
-    for (const auto& [ns, policies] : members)
-      TRY(put_identity(client, api::mesh::identity_name(ns), {{"mesh", {{"policies", policies}}}}));
+    const Result<bool> marked = client::put_charter(client, {{"metadata", {{"name", api::mesh::kMarkerName}}}});
+    for (const auto& [ns, policies] : members) {
+      const Status put = marked
+                             ? put_identity(client, api::mesh::identity_name(ns), {{"mesh", {{"policies", policies}}}})
+                             : marked.error();
+      if (!put) failures.emplace(ns, put.error());
+    }
+    return failures;
+  }
+
+  Status unpublish_all_but(const std::map<std::string, Json>& members) {
+    client::Client& client = context_.client;
     for (const api::ObjectPtr& identity : TRY(list_if_served(client, api::kNetworkIdentities))) {
       const std::string ns = api::mesh::namespace_of_identity(identity->meta().name);
       if (!ns.empty() && !members.contains(ns)) TRY(put_identity(client, identity->meta().name, Json()));
@@ -188,7 +239,9 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   client::AddOnContext& context_;
+  const std::function<Json()> probe_datastore_;
   const bool is_left_to_istio_;
+  std::atomic<bool> is_store_exhausted_{false};
   client::EventRecorder events_;
   client::Controller controller_;
 };
@@ -199,8 +252,9 @@ bool needs_mesh_controller(const api::Object& object) {
   return !object.meta().ns.empty() || api::mesh::has_label(object);
 }
 
-std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context) {
-  return std::make_unique<MeshController>(context);
+std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context,
+                                                    std::function<Json()> probe_datastore) {
+  return std::make_unique<MeshController>(context, std::move(probe_datastore));
 }
 
 Status mark_enforcement_unknown(client::Client& client, const Clock& clock) {

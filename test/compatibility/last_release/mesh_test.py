@@ -7,11 +7,12 @@ import subprocess
 from pathlib import Path
 
 from compatibility.machines import CURRENT, restart, skerry, use
-from lib import check, done, sh, temp_dir
+from lib import MERGE, check, done, sh, temp_dir
 from lib.mesh import AUTHORIZATIONS, LABEL, Mesh, Pod
 
 LAST = os.environ["LAST"]
 MARKER = "/api/v1/namespaces/kube-system/services/skerry-mesh"  # Under the last release, it looks like a leftover.
+FILLERS = "/api/v1/namespaces/shop/configmaps"
 installed = shutil.copy(CURRENT, temp_dir() + "/skerry")
 previous = Path(installed + ".previous")
 
@@ -115,6 +116,23 @@ mesh.server = leader
 leader.start()
 mesh.until("nor does its current follower", lambda: (enforced()["status"], enforced().get("reason")) == ("Unknown", "LeaderWithoutMesh"))
 for server in older:
+    restart(server, CURRENT)
+mesh.until("after the upgrade it is enforced again", lambda: enforced()["status"] == "True")
+for number in range(20):
+    mesh.server.must("POST", FILLERS, {"metadata": {"name": f"filler-{number}"}, "data": {"x": "x" * 1_000_000}})
+for server in servers:
+    server.kill()
+for server in older:
+    server.argv.append("--store-limit=16")
+    use(server, LAST)
+    server.start(wait=False)
+mesh.lan.leader(older)
+leader.start()
+mesh.until("its current follower removes the condition from a full store", lambda: not enforced())
+code, answer = leader.admin("PATCH", FILLERS + "/filler-0", {"data": {"y": "y"}}, headers=MERGE)
+check(code == 503 and "store-limit" in answer["message"], f"which refuses other updates: {answer.get('message')}")
+for server in older:
+    server.argv.pop()
     restart(server, CURRENT)
 mesh.until("after the upgrade it is enforced again", lambda: enforced()["status"] == "True")
 follower = next(server for server in servers if not server.leads())
