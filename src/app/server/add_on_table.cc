@@ -77,8 +77,7 @@ void add_workload_rows(const Options& options, std::vector<AddOnRow>& rows) {
                     }});
 }
 
-void add_mesh_rows(const Options& options, bool enforces_policies, const std::function<Json()>& probe_datastore,
-                   std::vector<AddOnRow>& rows) {
+void add_mesh_rows(const Options& options, bool enforces_policies, std::vector<AddOnRow>& rows) {
   std::string why_off;
   if (!enforces_policies) why_off = "the mesh needs Skerry's network policies, which are disabled";
   if (options.has("flannel-backend") && options.text("flannel-backend") == "none")
@@ -92,12 +91,11 @@ void add_mesh_rows(const Options& options, bool enforces_policies, const std::fu
     return;
   }
   rows.push_back({.name = "mesh", .prepare = policy::withdraw_unused_mesh});
-  rows.push_back(
-      {.name = "mesh",
-       .kinds = {api::kNamespaces, policy::authorization_policies_gvr()},
-       .make = [probe_datastore](auto& context) { return policy::make_mesh_controller(context, probe_datastore); },
-       .wakes = policy::needs_mesh_controller,
-       .waking_kinds = 2});
+  rows.push_back({.name = "mesh",
+                  .kinds = {api::kNamespaces, policy::authorization_policies_gvr()},
+                  .make = policy::make_mesh_controller,
+                  .wakes = policy::needs_mesh_controller,
+                  .waking_kinds = 2});
 }
 
 }  // namespace
@@ -193,7 +191,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout,
   }
 
   // The service mesh.
-  add_mesh_rows(options, !disables_policies, probe_datastore, rows);
+  add_mesh_rows(options, !disables_policies, rows);
 
   // Signed images.
   rows.push_back({.name = "image-signatures",

@@ -2,7 +2,6 @@
 // (kube/api/mesh.h), and writes the policies' status.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -12,10 +11,8 @@ namespace skerry::policy {
 
 // It is needed for a namespace with the label, and for any AuthorizationPolicy.
 bool needs_mesh_controller(const api::Object& object);
-// If another installation has defined AuthorizationPolicy, it only withdraws the mesh. `probe_datastore` answers as
-// health::kDatastorePath does.
-std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context,
-                                                    std::function<Json()> probe_datastore);
+// If another installation has defined AuthorizationPolicy, it only withdraws the mesh.
+std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context);
 
 // For a follower whose leader is a release without the mesh: sets each true Enforced condition to Unknown. The next
 // leader with the mesh sets it again.

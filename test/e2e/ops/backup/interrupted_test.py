@@ -223,7 +223,12 @@ def move_to_raft():
 
 
 def move_from_raft():
-    sweep("move from Raft", skerry("datastore", "move", "--to", "sqlite"), as_member(), result=moved, faults=(KILL,))
+    def result():
+        found = moved()
+        if found["objects"]:
+            del found["objects"]["/skerry/epochs"]  # Each election adds an epoch with a random ID.
+        return found
+    sweep("move from Raft", skerry("datastore", "move", "--to", "sqlite"), as_member(), result=result, faults=(KILL,))
 
 
 def with_etcd():
@@ -366,7 +371,10 @@ def roll_back_upgrade():
         return
     # After an error the rollback may be given up, but only if it has changed nothing.
     failed()
+    shutil.rmtree(data + "/upgrade")
+    run(argv)  # Any start repairs damaged keys from their twins.
     before = outcome()
+    failed()
     run(argv)
     expected = outcome()
     mixed = [str(interrupted) for interrupted in interrupted_runs(argv, failed, data, (DISK_FULL,), exit_code=1, wanted=is_wanted)
