@@ -52,7 +52,8 @@ struct AddOns::Running {
                 .random = all.random_,
                 .catalog = all.catalog_,
                 .server_dir = all.options_.server_dir,
-                .metrics = apiserver::metric_sources(all.pipeline_)} {
+                .metrics = apiserver::metric_sources(all.pipeline_),
+                .store_usage = all.options_.store_usage} {
     context.pod_behind = [&all](auto& ns, auto& service, auto& port) -> Result<std::string> {
       const auto pod = TRY(all.options_.endpoints.choose(ns, service, port));
       return url_host(pod.host) + ":" + std::to_string(pod.port);

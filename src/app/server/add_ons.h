@@ -23,6 +23,7 @@ struct AddOnOptions {
   std::vector<AddOnRow> rows;
   std::string server_dir;
   apiserver::ServiceEndpoints endpoints;
+  std::function<double()> store_usage = [] { return 0.0; };
 };
 // Those that the settings leave on.
 std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout,

@@ -135,7 +135,7 @@ Status ControlPlaneProcess::check_presence() const {
 
 Json ControlPlaneProcess::check_datastore(bool is_requested) const {
   Json result = datastore_probe_->check(is_requested);
-  add_shortage(result, store_->stats());
+  add_shortage(result, store_->stats(), membership_ && presence_ ? presence_->servers() : std::vector<KnownServer>());
   if (membership_) add_witness_fault(result, membership_->node().status().witness);
   if (membership_ && presence_)
     add_member_faults(result, membership_->node().members(), membership_->node().identity().id, presence_->servers());
@@ -150,6 +150,7 @@ std::vector<KnownServer> ControlPlaneProcess::known_servers() const {
   for (KnownServer& server : servers) {  // These are no reasons to write the kubeconfig again.
     server.serves = true;
     server.leads = false;
+    server.store_limit = 0;
     server.disk_fault.clear();
   }
   return servers;

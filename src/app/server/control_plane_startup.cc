@@ -369,12 +369,19 @@ struct ControlPlaneProcess::Startup {
         AddOnOptions{enabled_add_ons(
                          options, layout, [&process = *p] { return process.check_datastore(false); }, probes),
                      layout.server_dir(),
-                     {*p->registry_, p->control_plane_->pipeline().tunnels(), random}});
+                     {*p->registry_, p->control_plane_->pipeline().tunnels(), random},
+                     [&store = *p->store_] {
+                       const store::Store::Stats stats = store.stats();
+                       return stats.limit_bytes > 0
+                                  ? static_cast<double>(stats.bytes_stored) / static_cast<double>(stats.limit_bytes)
+                                  : 0;
+                     }});
     for (AddOnRow& row : add_ons->rows) {
       server.commands.merge(row.commands);
       server.routes.insert(server.routes.end(), row.routes.begin(), row.routes.end());
     }
     self = {.name = node_name(options), .addresses = advertise, .port = p->port_, .version = own_version()};
+    self.store_limit = p->store_->stats().limit_bytes;
     name_as_leader = self.name + " " + self.url();
     if (!alone)
       server.leader_url = [&process = *p, name_as_leader = name_as_leader]() -> Result<std::string> {

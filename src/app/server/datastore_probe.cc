@@ -82,7 +82,9 @@ void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& server
     if (!server.serves) result["silentServers"].push_back(server.name);
 }
 
-void add_shortage(Json& result, const store::Store::Stats& stats) {
+void add_shortage(Json& result, store::Store::Stats stats, const std::vector<KnownServer>& raft_servers) {
+  for (const KnownServer& server : raft_servers)
+    if (server.leads && server.serves && server.store_limit > 0) stats.limit_bytes = server.store_limit;
   if (stats.limit_bytes <= 0 || stats.bytes_stored < stats.limit_bytes - stats.limit_bytes / 10) return;
   result["storedBytes"] = stats.bytes_stored;
   result["limitBytes"] = stats.limit_bytes;

@@ -52,7 +52,8 @@ void add_member_faults(Json& result, const raft::Members& members, raft::MemberI
                        const std::vector<KnownServer>& servers);
 void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& servers,
                             const std::vector<std::string>& missing);
-void add_shortage(Json& result, const store::Store::Stats& stats);
+// Of the servers of a Raft cluster, the leader's limit applies.
+void add_shortage(Json& result, store::Store::Stats stats, const std::vector<KnownServer>& raft_servers);
 void add_witness_fault(Json& result, const raft::witness::Report& report);
 
 }  // namespace skerry::app

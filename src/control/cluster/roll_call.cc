@@ -18,6 +18,7 @@ std::string KnownServer::value() const {
   value["port"] = port;
   value["member"] = member;
   value["version"] = version;
+  if (store_limit > 0) value["storeLimit"] = store_limit;
   if (!disk_fault.empty()) value["diskFault"] = disk_fault;
   if (leads) value["leads"] = true;
   return json::dump(value);
@@ -32,6 +33,7 @@ void RollCall::take(const std::vector<store::Value>& values,
                  static_cast<uint16_t>(json::integer(said, "port")), json::str(said, "member")},
                 value.revision};
     entry.server.version = json::str(said, "version");
+    entry.server.store_limit = json::integer(said, "storeLimit");
     entry.server.disk_fault = json::str(said, "diskFault");
     entry.server.leads = json::boolean(said, "leads");
     if (entry.server.url().empty()) continue;  // in a form of a later version

@@ -23,6 +23,7 @@ struct KnownServer {
   std::string version{};
   std::string disk_fault{};  // empty while its disk works
   bool leads = false;        // Releases before 1.0.0-rc.1 do not say so.
+  int64_t store_limit = 0;   // in bytes; nor do they say this
 
   std::string url() const;  // by its first address; empty if it has none
   // In the store. They are no objects of the API, so that nobody but a server can write them.

@@ -100,8 +100,9 @@ AlertPtr evaluate_fleet(const api::Object& fleet) {
 }
 
 AlertPtr evaluate_datastore(const Json& probe, WallTime now) {
-  const auto cause = health::datastore_cause(probe, now);
-  if (!cause || !health::is_fault(cause->severity)) return nullptr;
+  auto cause = health::datastore_cause(probe, now);
+  if (!cause || !health::is_fault(cause->severity)) cause = health::shortage_cause(probe);
+  if (!cause || cause->severity != health::Severity::kCritical) return nullptr;
   return make_alert(kHubDatastoreUnavailable, "hub", cause->message(), {});
 }
 

@@ -57,7 +57,7 @@ struct SiteCondition {
 std::optional<SiteCondition> evaluate_site(const api::Object& site);
 // Returns null unless the rollout has stopped or the Fleet has failed.
 AlertPtr evaluate_fleet(const api::Object& fleet);
-// `probe` is an answer of health::kDatastorePath. Returns null unless the hub's datastore has failed or hung for long.
+// `probe` is an answer of health::kDatastorePath. Returns null unless the hub's datastore is full, fails or hangs.
 AlertPtr evaluate_datastore(const Json& probe, WallTime now);
 
 }  // namespace skerry::alerts

@@ -36,6 +36,7 @@ struct AddOnContext {
   // "address:port" of a ready pod behind a Service's port: never an address that is not a pod's.
   std::function<Result<std::string>(const std::string& ns, const std::string& service, const std::string& port)>
       pod_behind{};
+  std::function<double()> store_usage{};  // as a share of store-limit; cheap
 };
 
 class AddOn {

@@ -60,16 +60,6 @@ void add_sealing_cause(const Json& node, std::vector<Cause>& causes) {
   causes.push_back(cause_about(node, "Node", Severity::kWarning, "NotSealed", "is not fully sealed to its TPM", fault));
 }
 
-Cause shortage_cause(int64_t stored, int64_t limit) {
-  constexpr int64_t kRoomForOrdinaryObject = 64 << 10;
-  const bool is_full = stored > limit - kRoomForOrdinaryObject;
-  return {.severity = is_full ? Severity::kCritical : Severity::kWarning,
-          .reason = "DatastoreFull",
-          .kind = "Datastore",
-          .summary = is_full ? "The datastore is full" : "The datastore is nearly full",
-          .detail = "it has a limit of " + std::to_string(limit >> 20) + " MiB. Delete objects or raise store-limit"};
-}
-
 }  // namespace
 
 bool is_unreachable(const Json& node) { return json::str(api::find_condition(node, "Ready"), "status") == "Unknown"; }
@@ -175,6 +165,19 @@ std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
                .since = now - duration};
 }
 
+std::optional<Cause> shortage_cause(const Json& probe) {
+  constexpr int64_t kRoomForOrdinaryObject = 64 << 10;
+  const int64_t limit = json::integer(probe, "limitBytes");
+  if (limit <= 0) return std::nullopt;
+  const bool is_full = json::integer(probe, "storedBytes") > limit - kRoomForOrdinaryObject;
+  return Cause{
+      .severity = is_full ? Severity::kCritical : Severity::kWarning,
+      .reason = "DatastoreFull",
+      .kind = "Datastore",
+      .summary = is_full ? "The datastore is full" : "The datastore is nearly full",
+      .detail = "it has a limit of " + std::to_string(limit >> 20) + " MiB. Delete objects or raise store-limit"};
+}
+
 Causes member_causes(const Json& probe) {
   std::vector<std::string> down = json::strings(json::find(probe, "missingServers"));
   for (const std::string& name : json::strings(json::find(probe, "silentServers"))) down.push_back(name);
@@ -198,8 +201,7 @@ Causes member_causes(const Json& probe) {
         std::pair(reason::kSnapshotUploadFailed, "Snapshots of the datastore do not reach the bucket")})
     if (const std::string fault = json::str(probe, {"snapshotFaults", name}); !fault.empty())
       causes.push_back({Severity::kWarning, name, "Datastore", "", "", summary, fault});
-  if (const int64_t limit = json::integer(probe, "limitBytes"); limit > 0)
-    causes.push_back(shortage_cause(json::integer(probe, "storedBytes"), limit));
+  if (auto shortage = shortage_cause(probe)) causes.push_back(std::move(*shortage));
   return causes;
 }
 

@@ -32,6 +32,7 @@ inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};
 std::optional<Cause> datastore_cause(const Json& probe, WallTime now);
+std::optional<Cause> shortage_cause(const Json& probe);
 // Of the other servers, and of this one's snapshots and store-limit. server_causes() also reports the silent servers,
 // until they go missing after an hour.
 Causes member_causes(const Json& probe);

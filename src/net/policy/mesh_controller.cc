@@ -84,9 +84,8 @@ Result<bool> has_marker(client::Client& client) {
 
 class MeshController final : public client::AddOn, client::Reconciler {
  public:
-  MeshController(client::AddOnContext& context, std::function<Json()> probe_datastore)
+  explicit MeshController(client::AddOnContext& context)
       : context_(context),
-        probe_datastore_(std::move(probe_datastore)),
         is_left_to_istio_(std::ranges::count(context.kinds, authorization_policies_gvr()) == 0),
         events_(context.client, context.executor, "skerry-mesh"),
         controller_("mesh", *this, context.executor) {
@@ -102,6 +101,7 @@ class MeshController final : public client::AddOn, client::Reconciler {
 
   void start() override {
     if (!is_left_to_istio_) controller_.enqueue("store");
+    is_store_exhausted_ = is_store_exhausted();
     controller_.enqueue("all");
     controller_.start();
   }
@@ -127,10 +127,11 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   // At 110% of its limit the store refuses the nodes' updates, so a node that has lost its proxy would go unnoticed.
+  // The two thresholds differ, because the conditions themselves change the store's size.
+  bool is_store_exhausted() const { return context_.store_usage() > (is_store_exhausted_ ? 1.0 : 1.05); }
+
   client::Outcome check_store() {
-    const Json probe = probe_datastore_();
-    const int64_t limit = json::integer(probe, "limitBytes");
-    const bool is_exhausted = json::integer(probe, "storedBytes") > limit + limit / 20;
+    const bool is_exhausted = is_store_exhausted();
     if (is_store_exhausted_.exchange(is_exhausted) != is_exhausted) controller_.enqueue("all");
     return {kStoreCheckInterval};
   }
@@ -239,7 +240,6 @@ class MeshController final : public client::AddOn, client::Reconciler {
   }
 
   client::AddOnContext& context_;
-  const std::function<Json()> probe_datastore_;
   const bool is_left_to_istio_;
   std::atomic<bool> is_store_exhausted_{false};
   client::EventRecorder events_;
@@ -252,9 +252,8 @@ bool needs_mesh_controller(const api::Object& object) {
   return !object.meta().ns.empty() || api::mesh::has_label(object);
 }
 
-std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context,
-                                                    std::function<Json()> probe_datastore) {
-  return std::make_unique<MeshController>(context, std::move(probe_datastore));
+std::unique_ptr<client::AddOn> make_mesh_controller(client::AddOnContext& context) {
+  return std::make_unique<MeshController>(context);
 }
 
 Status mark_enforcement_unknown(client::Client& client, const Clock& clock) {

@@ -51,6 +51,11 @@ lan.until("other namespaces are still updated", lambda: enforced("till").get("ob
 
 set_limit(16)
 lan.until("far beyond the limit, nodes cannot report a lost proxy", lambda: enforced("till").get("reason") == "DatastoreFull")
+before = server.must("GET", AUTHORIZATIONS % "till" + "/ports")["metadata"]["resourceVersion"]
+set_limit(18)
+server.patch(AUTHORIZATIONS % "depot" + "/ports", {"spec": deny("3")})
+lan.until("the controller runs after a restart", lambda: enforced("depot").get("observedGeneration") == 2)
+check(server.must("GET", AUTHORIZATIONS % "till" + "/ports")["metadata"]["resourceVersion"] == before, "and has not claimed enforcement meanwhile")
 set_limit(64)
 check("store-limit" not in status(), "a higher limit ends the shortage")
 lan.until("and both policies are enforced", lambda: are_enforced("depot", "till"))
