@@ -144,8 +144,9 @@ finish() {
 
 [ ! -e /root/confinement.sh ] || { . /root/confinement.sh; finish; }
 [ ! -e /root/cgroup2_vm_container.sh ] || { . /root/cgroup2_vm_container.sh; finish; }
+# The tests of artifacts create their archives with Python, zstd and GNU tar, which the guest lacks.
 for program in /root/tests/*; do
-  [ ! -x "$program" ] || { "$program" >/root/test.log 2>&1 && ! grep 'skipped:' /root/test.log && echo "ok ${program##*/}: $(grep 'test cases' /root/test.log)"; } ||
+  [ ! -x "$program" ] || { "$program" --source-file-exclude='*/artifact_test.cc' >/root/test.log 2>&1 && ! grep 'skipped:' /root/test.log && echo "ok ${program##*/}: $(grep 'test cases' /root/test.log)"; } ||
     { fail "${program##*/}"; tail -n 60 /root/test.log; }
 done
 start

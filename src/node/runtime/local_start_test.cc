@@ -1,11 +1,13 @@
 // The work that the start of a container saves, with the real crun.
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <linux/audit.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
 #include <future>
 
+#include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "node/runtime/seccomp_cache.h"
 #include "node/runtime/test_seccomp_run.h"
@@ -123,18 +125,22 @@ TEST_CASE("exec: a command has a result although its container ends before crun 
   CHECK(result->exit_code == 137);
 }
 
-TEST_CASE("container start: a container that waits for its start has crun on a read-only mount") {
+// crun runs from a read-only mount, or from a sealed copy in memory if its file is on a tmpfs.
+TEST_CASE("container start: a container that waits for its start cannot write to crun") {
   if (!can_start_containers()) return;
   testing::TestRuntime rt;
   const std::string sandbox = rt->run_sandbox(rt.sandbox("pod"))->id;
   const std::string id = rt->create_container(sandbox, rt.container({"/bin/true"})).value();
   struct statvfs mount {};
+  int seals = 0;
   const auto inspect = [&] {
-    const std::string executable = "/proc/" + std::to_string(rt->container(id)->pid) + "/exe";
-    CHECK(statvfs(executable.c_str(), &mount) == 0);
+    const std::string path = "/proc/" + std::to_string(rt->container(id)->pid) + "/exe";
+    const os::Fd executable(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    CHECK(fstatvfs(executable.get(), &mount) == 0);
+    seals = std::max(0, fcntl(executable.get(), F_GET_SEALS));
   };
   REQUIRE(rt->start_container(id, inspect));
-  CHECK((mount.f_flag & ST_RDONLY) != 0);
+  CHECK(((mount.f_flag & ST_RDONLY) != 0 || (seals & F_SEAL_WRITE) != 0));
   CHECK(rt.wait_exit(id).exit_code == 0);
 }
 
