@@ -193,6 +193,10 @@ class Restorer {
     };
     if (made && (is_dropped("ports") || is_dropped("healthCheckNodePort")))
       options_.tell("Service " + name_of(*made) + " was given different node ports");
+    if (made && is_dropped("clusterIP"))
+      options_.tell("Service " + name_of(*made) + " was given the cluster IP " +
+                    json::str(*made, {"spec", "clusterIP"}) + " instead of " +
+                    json::str(wanted, {"spec", "clusterIP"}));
     return made;
   }
 

@@ -35,12 +35,14 @@ def restore_beside(other):
 
 server.must("POST", services(), {"metadata": {"name": "till"}, "spec": SPEC})
 backup("create", "default", archive)
-check("different" not in backup("restore", archive), "a Service that exists is left alone")
+check("was given" not in backup("restore", archive), "a Service that exists is left alone")
 
 output = restore_beside({"clusterIP": "10.43.0.78", "ports": [{"port": 80}]})
-check(all(kept()) and "different" not in output, f"free addresses and ports are restored: {kept()}")
-restore_beside({"clusterIP": "10.43.0.77", "ports": [{"port": 80}]})
+check(all(kept()) and "was given" not in output, f"free addresses and ports are restored: {kept()}")
+output = restore_beside({"clusterIP": "10.43.0.77", "ports": [{"port": 80}]})
 check(kept() == [False, True, True, True], f"only the taken cluster IP changes: {kept()}")
+address = server.must("GET", services() + "/till")["spec"]["clusterIP"]
+check(f"Service till was given the cluster IP {address} instead of 10.43.0.77" in output, f"the restore says so: {output}")
 output = restore_beside({"clusterIP": "10.43.0.78", "type": "NodePort", "ports": PORTS[:1]})
 check(kept()[2:] == [False, True] and "different node ports" in output, f"only the taken node port changes: {kept()}")
 output = restore_beside({"clusterIP": "10.43.0.78", "type": "NodePort", "ports": [{"port": 80, "nodePort": 30082}]})
