@@ -12,6 +12,9 @@ small-guest: $(SMALL_GUEST) ## the disk that the tests of virtual machines boot,
 PROGRAMS_mixed += $(SMALL_GUEST)
 bench: $(SMALL_GUEST)
 
-.PHONY: test-debian-vm
-test-debian-vm: skerry test-tools $(call guest_stamp,debian) ## boot a Debian guest with cloud-init behind an Ingress, under emulation (amd64; needs debootstrap)
+.PHONY: test-debian-vm deps-debian-guest
+deps-debian-guest:
+	@test/tools/deps.sh debian-guest
+$(call guest_stamp,debian): | deps-debian-guest
+test-debian-vm: skerry test-tools $(call guest_stamp,debian) ## boot a Debian guest with cloud-init behind an Ingress, under emulation (amd64, root)
 	@SKERRY=$(abspath $(B)/skerry) TEST_TOOLS=$(abspath $(TEST_TOOLS)) PYTHONPATH=test $(PYTHON) test/guests/debian_scenario.py

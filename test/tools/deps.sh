@@ -29,6 +29,8 @@ if [ "$(dpkg --print-architecture)" = amd64 ]; then # virtual machines, and what
 fi
 # `deps.sh machines`: also what `make test-machines` needs.
 [ "${1:-}" != machines ] || tests+=(qemu-system-x86 qemu-system-arm dnsmasq-base kmod)
+# `deps.sh debian-guest`: also what builds the guest of `make test-debian-vm`.
+[ "${1:-}" != debian-guest ] || tests+=(debootstrap)
 # `deps.sh demo`: only what `make up` needs.
 if [ "${1:-}" = demo ]; then
   lint=() tests=(busybox-static curl iproute2 procps)
