@@ -185,16 +185,18 @@ TEST_CASE("runtime: limits hold, and a container killed for memory says so") {
   ContainerConfig fits =
       rt.container({"/bin/sh", "-c",
                     "cat /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu/cpu.cfs_quota_us "
-                    "/sys/fs/cgroup/memory.max 2>/dev/null; sleep 100"});
+                    "/sys/fs/cgroup/memory.max 2>/dev/null; echo ready; while :; do :; done"});
   fits.resources = c.resources;
   std::string id = rt.run(sandbox, fits);
+  // Once it is ready, the container starts no process and allocates nothing, so its usage can only fall.
+  for (int i = 0; i < 12000 && rt.log(fits).find("ready") == std::string::npos; ++i) poll(nullptr, 0, 5);
+  auto pod_stats = rt->pod_stats(sandbox);
+  REQUIRE_MESSAGE(pod_stats, pod_stats.error().message);
   auto stats = rt->container_stats(id);
   REQUIRE_MESSAGE(stats, stats.error().message);
   CHECK(stats->memory_usage_bytes > 0);
   CHECK(stats->memory_usage_bytes <= 16 << 20);
-  CHECK(rt->pod_stats(sandbox)->memory_usage_bytes >= stats->memory_usage_bytes);
-  for (int i = 0; i < 12000 && rt.log(fits).empty(); ++i)
-    poll(nullptr, 0, 5);  // it has started; it prints a little later
+  CHECK(pod_stats->memory_usage_bytes >= stats->memory_usage_bytes);
   CHECK_MESSAGE(rt.log(fits).find("stdout F 16777216\n") != std::string::npos, rt.log(fits));
 }
 
