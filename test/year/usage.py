@@ -16,12 +16,14 @@ from year.levelling import growth, levels_off
 from year.machines import HISTORY_MB, Machines
 
 _MEMORY, _DISK, _LOGS, _HISTORY, _SNAPSHOT = "memory kB", "disk kB", "logs kB", "history kB", "snapshot kB"
+_VOLUME = "volume kB"
 # By how much a figure may grow from the middle to the last third of its samples. A group gets the sum of both.
 # A server's memory varies by about 2 MB from step to step.
 _ALLOWANCES = {_MEMORY: 2000, _SNAPSHOT: 300, "open files": 12, "threads": 12, "files": 12, "cgroups": 6, "objects": 12}
 _ALLOWANCES_PER_MACHINE = {_MEMORY: 2000, _DISK: 1000}
 # These grow until they reach a size limit, so their trend means nothing.
-_LIMITS_PER_MACHINE = {_LOGS: 60_000, _HISTORY: HISTORY_MB * 1000}
+# The volume's sparse image grows until its file system has written to all of its 4 MiB journal.
+_LIMITS_PER_MACHINE = {_LOGS: 60_000, _HISTORY: HISTORY_MB * 1000, _VOLUME: 6000}
 _FIGURES = list(_ALLOWANCES_PER_MACHINE | _LIMITS_PER_MACHINE | _ALLOWANCES)
 
 
@@ -122,12 +124,19 @@ def _of_directories(*roots: str) -> Counter[str]:
     for root in roots:
         for directory, subdirectories, names in os.walk(root):
             for path in (os.path.join(directory, name) for name in subdirectories + names if not _is_snapshot(name)):
-                figure = _HISTORY if "/history/history.db" in path else _LOGS if path.endswith(".db-wal") or _is_raft_segment(path) else _DISK
                 with contextlib.suppress(OSError):  # The file has just been deleted.
-                    figures[figure] += os.lstat(path).st_blocks * 512 // 1000
+                    figures[_figure_of(path)] += os.lstat(path).st_blocks * 512 // 1000
                     figures["files"] += not _is_raft_segment(path)
             subdirectories[:] = [name for name in subdirectories if not os.path.ismount(os.path.join(directory, name))]
     return figures
+
+
+def _figure_of(path: str) -> str:
+    if "/history/history.db" in path:
+        return _HISTORY
+    if path.endswith(".db-wal") or _is_raft_segment(path):
+        return _LOGS
+    return _VOLUME if "/storage/synchronous/" in path and path.endswith("/data.img") else _DISK
 
 
 def _is_raft_segment(path: str) -> bool:
