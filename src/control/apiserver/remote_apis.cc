@@ -64,7 +64,7 @@ RemoteApiPtr RemoteApis::find(std::string_view group, std::string_view version) 
 std::vector<RemoteApiPtr> RemoteApis::all() const {
   std::vector<RemoteApiPtr> out;
   if (empty()) return out;
-  for (const auto& [name, state] : *all_.lock()) out.push_back(state);
+  for (auto all = all_.lock(); const auto& [name, state] : *all) out.push_back(state);
   return out;
 }
 
@@ -110,7 +110,7 @@ bool leads_elsewhere(const api::ObjectPtr& before, const api::ObjectPtr& after) 
 std::vector<std::string> RemoteApis::behind(std::string_view ns, std::string_view service) const {
   std::vector<std::string> out;
   if (empty()) return out;
-  for (const auto& [name, state] : *all_.lock())
+  for (auto all = all_.lock(); const auto& [name, state] : *all)
     if (state->api.ns == ns && state->api.service == service) out.push_back(name);
   return out;
 }

@@ -16,6 +16,7 @@ class Guarded {
   Guarded& operator=(const Guarded&) = delete;
 
   // Locked access: `auto g = guarded.lock(); g->member`.
+  // A range-based for loop needs a named Access: `for (x : *guarded.lock())` unlocks before the first iteration.
   class Access {
    public:
     T* operator->() { return value_; }
