@@ -1,4 +1,4 @@
-"""Checks that new tests use the shared harness, and that the product does not."""
+"""Checks what the usual linters cannot: new tests use the shared harness, the product does not, and loops keep their locks."""
 import ast
 import re
 from collections.abc import Iterator
@@ -6,6 +6,8 @@ from pathlib import Path
 
 TEMP_DIR_HEADER = "lib/base/testing/temp_dir.h"
 MAKE_TEMPORARY_DIRECTORIES = ("src/" + TEMP_DIR_HEADER, "test/lib/scratch.py")
+# Before C++23, the temporary that holds the lock is destroyed before the first iteration.
+LOOP_OVER_TEMPORARY_LOCK = r"\bfor \([^;{]*\s:\s+(\*[\w.>-]+\.lock\(\)|[\w.>-]+\.lock\(\)->[\w.]+)\)"
 
 Finding = tuple[int, str]
 
@@ -51,8 +53,10 @@ def conventions(new_files: list[str]) -> bool:
             continue
         if path.endswith(".py"):
             findings.append((path, python_findings(path)))
-        elif path.endswith((".cc", ".h")) and is_test_code(path):
-            findings.append((path, matches(path, r"\b(mkdtemp|temp_directory_path)\(", f"use test_support::TempDir from {TEMP_DIR_HEADER}")))
+        elif path.endswith((".cc", ".h")):
+            findings.append((path, matches(path, LOOP_OVER_TEMPORARY_LOCK, "this loop runs unlocked: keep the result of lock() in a variable")))
+            if is_test_code(path):
+                findings.append((path, matches(path, r"\b(mkdtemp|temp_directory_path)\(", f"use test_support::TempDir from {TEMP_DIR_HEADER}")))
     for path in map(str, Path("src").rglob("*")):
         if path.endswith((".cc", ".h")) and not is_test_code(path):
             findings.append((path, matches(path, '#include "lib/base/testing/', "only tests may include lib/base/testing/")))

@@ -48,6 +48,8 @@ for path, text, linter, message in [
     ("test/a/x_test.py", "from tempfile import mkdtemp\nmkdtemp()\n", "conventions", "temp_dir()"),
     ("src/a/x_test.cc", "char* d = mkdtemp(name);\n", "conventions", "TempDir"),
     ("src/a/x.cc", '#include "lib/base/testing/temp_dir.h"\n', "conventions", "only tests"),
+    ("src/a/x.cc", "for (const auto& [name, api] : *apis_.lock()) use(api);\n", "conventions", "runs unlocked"),
+    ("src/a/x.cc", "for (const std::string& name :\n     self->state_.lock()->names) use(name);\n", "conventions", "runs unlocked"),
 ]:
     write(path, text)
     code, output = lint()
