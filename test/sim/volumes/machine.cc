@@ -39,7 +39,8 @@ Machine::Machine(Site& site, std::string name)
   poll_node();
 }
 
-Machine::~Machine() = default;
+// Without power, the process sends nothing to machines that are already destroyed.
+Machine::~Machine() { host.powered = false; }
 
 replication::Replica* Machine::replica() { return process_ ? &process_->replica : nullptr; }
 Pod* Machine::pod() { return process_ && process_->pod ? &*process_->pod : nullptr; }
