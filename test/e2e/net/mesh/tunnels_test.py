@@ -25,6 +25,14 @@ def echoes(connection, text):
     return connection.recv(len(text), socket.MSG_WAITALL) == text
 
 
+def is_reset(connection):
+    try:
+        connection.recv(1)
+    except ConnectionResetError:
+        return True
+    return False
+
+
 def is_readable_on_the_wire(client, address):
     capture, text = Capture(agent), os.urandom(16).hex().encode()
     with client.connect(address) as connection:
@@ -60,8 +68,11 @@ server.must("POST", "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices", 
     "ports": [{"name": "echo", "port": ECHO_PORT}], "endpoints": [{"addresses": a.addresses[:1]}]})
 mesh.until("a Service without a selector works", lambda: b.ask(manual) == "a")
 check(not is_readable_on_the_wire(b, manual), "and is encrypted")
-server.patch(b.url, {"metadata": {"labels": {LABEL: "none"}}})
-mesh.until("a pod can opt out", lambda: b.ask(only_a) == "a" and is_readable_on_the_wire(b, only_a))
+with b.connect(only_a) as connection:
+    connection.recv(100)
+    server.patch(b.url, {"metadata": {"labels": {LABEL: "none"}}})
+    check(is_reset(connection), "a pod that opts out loses its proxied connections")
+mesh.until("and its new ones are direct", lambda: b.ask(only_a) == "a" and is_readable_on_the_wire(b, only_a))
 server.patch(b.url, {"metadata": {"labels": {LABEL: None}}})
 mesh.until("and in again", lambda: b.ask(only_a) == "a" and not is_readable_on_the_wire(b, only_a))
 server.must("POST", "/api/v1/namespaces/default/pods", {"metadata": {"name": "port"}, "spec": {"nodeName": server.name, "containers": [
@@ -89,11 +100,7 @@ with a.listen(7001) as listener, b.connect(a.addresses[0], 7001) as connection:
     accepted.sendall(b"half")
     check(connection.recv(4) == b"half", "half of a stream arrives")
     accepted.close()
-    try:
-        outcome = connection.recv(4)
-    except ConnectionResetError as error:
-        outcome = error
-    check(isinstance(outcome, ConnectionResetError), "and a reset stays a reset")
+    check(is_reset(connection), "and a reset stays a reset")
 
 # A client with another key, where the other node's proxy would connect from.
 keys = temp_dir()
