@@ -55,7 +55,7 @@ def check_helper(parent, command, capabilities=0):
 
 
 if SANITIZED:
-    skip("sanitizers need /proc, so their builds have no sandbox")
+    skip("a sanitizer needs /proc, so its build has no sandbox")
 synchronous.require_kernel()
 own_mounts()
 lan = Lan()
