@@ -128,6 +128,27 @@ void interrupt_catching_up(Cluster& cluster, Machine& primary) {
   (world.chance(70) ? absent : primary).cut_power();
 }
 
+// The restarted primary must make the late update fail before it acknowledges a write that the proposed copy lacks.
+void restart_after_proposing(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  Server& server = cluster.site.server;
+  world.log("scenario: the primary restarts while its update that adds a copy is delayed");
+  Machine& joining = *world.pick(cluster.secondaries());
+  joining.cut_power();
+  await_drop(cluster, joining);
+  bool is_proposed = false;
+  server.arrives_late = [&](const Record& next) { return is_proposed = next.is_in_sync(joining.host.name); };
+  joining.power_on();
+  cluster.expect(seconds(15), "a copy that returns is not proposed", [&] { return is_proposed; });
+  server.arrives_late = nullptr;
+  joining.cut_power();
+  primary.cut_power();
+  primary.power_on();
+  cluster.expect(kFailoverLimit, "a primary does not serve after a restart", [&] { return primary.runs_pod(); });
+  write_and_flush(cluster, primary, region_offset(0));
+  cluster.expect(seconds(15), "the delayed update does not arrive", [&] { return !server.expects_update(); });
+}
+
 // A copy that has missed records stays away until the record is restored. README.md explains why.
 void roll_back_server(Cluster& cluster, Machine& /*primary*/) {
   World& world = cluster.world;
@@ -305,10 +326,10 @@ void restore_server_beside_stale_copy(Cluster& cluster, Machine& primary) {
 
 void run_scenario(Cluster& cluster, Machine& primary) {
   std::vector<Scenario> all = image_scenarios();
-  all.insert(all.end(),
-             {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
-              restart_without_server, hand_over_twice, interrupt_catching_up, flip_bit, flip_bit_on_last_copy,
-              catch_up_past_bad_sector, read_flipped_bit_alone, restore_server_beside_stale_copy});
+  all.insert(all.end(), {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
+                         restart_without_server, hand_over_twice, interrupt_catching_up, flip_bit,
+                         flip_bit_on_last_copy, catch_up_past_bad_sector, read_flipped_bit_alone,
+                         restore_server_beside_stale_copy, restart_after_proposing});
   cluster.world.pick(all)(cluster, primary);
 }
 

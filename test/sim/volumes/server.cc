@@ -5,7 +5,7 @@
 namespace skerry::volume_sim {
 namespace {
 
-constexpr milliseconds kRequestTimeout{1000};
+constexpr milliseconds kRequestTimeout{1000}, kLatestArrival{12'000};
 
 std::string describe(const Record& record) {
   std::string text = "version " + std::to_string(record.version) + ", term " + std::to_string(record.term) +
@@ -35,8 +35,10 @@ void Server::get(const Host& host, const Lifetime& caller, std::function<void(st
 void Server::update(const Host& host, const Lifetime& caller, Stored change, std::function<void(bool)> answer) {
   ++requests;
   const bool is_lost = !is_reachable_from(host) || (is_unreliable && world_.chance(15));
-  const bool is_answered = !is_lost && !(is_unreliable && world_.chance(30));
-  const Duration arrival = !is_answered && world_.chance(50) ? world_.up_to(seconds(12)) : delay();
+  const bool is_late = !is_lost && arrives_late && arrives_late(change.record);
+  const bool is_answered = !is_lost && !is_late && !(is_unreliable && world_.chance(30));
+  Duration arrival = kLatestArrival;
+  if (!is_late) arrival = !is_answered && world_.chance(50) ? world_.up_to(kLatestArrival) : delay();
   const auto succeeded = std::make_shared<bool>(false);
   if (!is_lost) {
     updates_in_flight_.insert(change.resource_version);

@@ -41,6 +41,8 @@ class Server {
   void roll_back_to(Record older);
 
   bool is_up = true, is_unreliable = false;
+  // Selects updates that arrive long after their sender has stopped waiting for the answer.
+  std::function<bool(const Record&)> arrives_late;
   uint64_t requests = 0;
   std::function<void()> on_change;
 
