@@ -56,8 +56,8 @@ class TreeCopy:
         self.environment = {**os.environ, "MAKEFLAGS": re.sub(r"--jobserver-\S+", "", os.environ.get("MAKEFLAGS", ""))}
         sources = [path for path in ROOT.iterdir() if path.name not in (".git", ".kube", "build", "dist")]
         generated = [path for path in (ROOT / "build").iterdir() if path.name == "gen" or path.is_file()]
-        # Linking an executable costs less than copying it.
-        objects = [path for path in build.iterdir() if path.is_dir() or not os.access(path, os.X_OK)]
+        # Linking an executable costs less than copying it. But make would not link the shim again, which is already embedded.
+        objects = [path for path in build.iterdir() if path.is_dir() or not os.access(path, os.X_OK) or path.name.startswith("skerry-shim")]
         for paths, target in ((sources, root), (generated, root / "build"), (objects, root / self.outputs)):
             target.mkdir(exist_ok=True)
             subprocess.run(["cp", "--archive", "--reflink=auto", *paths, target], check=True)
