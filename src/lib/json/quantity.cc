@@ -172,8 +172,8 @@ std::string Quantity::to_string() const {
   Format format = format_;
   bool whole = nanos_ % kNano == 0;
   Int128 units = nanos_ / kNano;
-  // Binary suffixes only for whole numbers of at least 1024; below, and for fractions, decimal ones.
-  if (format == Format::kBinarySi && (!whole || (units > -1024 && units < 1024))) format = Format::kDecimalSi;
+  // A number without a binary suffix is parsed as decimal, so it must be printed as one: 62.5Ki is 64k, not 64000.
+  if (format == Format::kBinarySi && (!whole || units % 1024 != 0)) format = Format::kDecimalSi;
   if (format == Format::kBinarySi) {
     int power = 0;
     while (units % 1024 == 0 && power < 6) {

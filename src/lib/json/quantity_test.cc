@@ -38,6 +38,8 @@ TEST_CASE("quantity: the canonical form is Kubernetes'") {
       {"12E", "9223372036854775807"},
       {"1E", "1E"},
       {"0.5Ki", "512"},
+      {"1.5Ki", "1536"},
+      {"62.5Ki", "64k"},  // Kubernetes stores 64000, and serves it as 64k.
       {"1Ki", "1Ki"},
       {"1000Ki", "1000Ki"},
       {"-5", "-5"},
