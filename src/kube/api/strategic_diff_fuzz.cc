@@ -30,6 +30,17 @@ bool expressible(const Json& v) {
   return true;
 }
 
+// As in Kubernetes, a patch is refused if an element of a merged list lacks its key.
+bool has_merge_keys(const api::Schema* schema, const Json& value) {
+  if (schema == nullptr) return true;
+  const std::string key(schema->merge_key());
+  for (const Json& element : json::array_or_empty(value))
+    if ((!key.empty() && !element.contains(key)) || !has_merge_keys(schema->items, element)) return false;
+  for (const auto& [name, member] : json::object_or_empty(value).items())
+    if (const api::Field* field = schema->find(name); field && !has_merge_keys(field->schema, member)) return false;
+  return true;
+}
+
 // An object of the type, every decision a byte: few names and values, so that the three documents meet.
 class Maker {
  public:
@@ -86,7 +97,7 @@ void try_patches(const api::Schema& type, const Json& original, const Json& modi
   if (fair && !api::three_way_merge_patch(modified, modified, merged).empty()) abort();
   const Json patch = api::three_way_strategic_patch(type, original, modified, current);
   auto patched = api::apply_strategic_merge(&type, current, patch);
-  if (!fair) return;
+  if (!fair || !has_merge_keys(&type, modified) || !has_merge_keys(&type, current)) return;
   if (!patched) abort();
   if (!api::three_way_strategic_patch(type, modified, modified, *patched).empty()) abort();
 }
