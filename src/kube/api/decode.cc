@@ -308,7 +308,11 @@ class Decoder {
       return Error(Reason::kBadRequest, "parsing time \"" + text + "\" as \"" + std::string(layout) +
                                             "\": cannot parse \"" + text + "\" as \"2006\"");
     }
-    value = format_rfc3339(*parsed, digits);
+    std::string utc = format_rfc3339(*parsed, digits);
+    // No client could parse such a time, and no update could keep it.
+    if (utc[0] == '-' || utc[4] != '-')
+      return Error(Reason::kBadRequest, "time " + json::dump(value) + " is outside the years 0 to 9999 in UTC");
+    value = std::move(utc);
     return {};
   }
 

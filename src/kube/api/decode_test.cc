@@ -56,6 +56,16 @@ TEST_CASE("decode: wrong types are refused in the words of Go's decoder") {
   CHECK(!run(kPods, R"({"metadata":{"creationTimestamp":"yesterday"}})").error.empty());
 }
 
+TEST_CASE("decode: a time must have a year of four digits in UTC") {
+  const auto error = [](const std::string& time) {
+    return run(kPods, (R"({"status":{"startTime":")" + time + R"("}})").c_str()).error;
+  };
+  for (const char* time : {"9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z", "0001-01-01T00:00:00+01:00"})
+    CHECK(error(time) == "");
+  for (const char* time : {"9999-12-31T23:59:59-01:00", "9999-12-31T23:59:60Z", "0000-01-01T00:00:00+01:00"})
+    CHECK(error(time).ends_with("is outside the years 0 to 9999 in UTC"));
+}
+
 TEST_CASE("decode: unknown fields are dropped with a warning, or refused when strict") {
   auto d = run(kPods, R"({"spec":{"foo":1,"containers":[{"name":"a","bar":{}}]}})");
   CHECK(d.error.empty());

@@ -252,7 +252,7 @@ Status check_update(const Resource& resource, const Json& object, const Json& ol
 Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource,
                        std::vector<std::string>* warnings) {
   Status valid = check_update(resource, object, old, subresource, warnings);
-  if (valid || resource.custom != nullptr) return valid;
+  if (valid || resource.custom != nullptr || resource.stored_as) return valid;
   // 7a9bd3d9 stored 62.5Ki as 64000, which an update decodes as 64k. That does not change an immutable field.
   Json decoded = old;
   std::vector<std::string> unused;
