@@ -34,6 +34,31 @@ TEST_CASE("registry: an event that cannot be read is passed over and goes; anyth
   CHECK(opened.error().message.find("/registry/pods/default/p") != std::string::npos);
 }
 
+TEST_CASE("registry: a quantity that was stored in another form is not changed by an update") {
+  World w;
+  const auto containers = [](const char* memory) {
+    Json container = {{"name", "c"}, {"image", "i"}, {"args", {"64000"}}};
+    container["resources"]["requests"]["memory"] = memory;
+    return Json{{"containers", Json::array({container})}};
+  };
+  const auto made = w.create(api::kPods, "default", {{"metadata", {{"name", "p"}}}, {"spec", containers("62.5Ki")}});
+  REQUIRE(made);
+  Json old = (*made)->json();
+  old["spec"]["containers"][0]["resources"]["requests"]["memory"] = "64000";
+  write_past_the_registry(*w.store, "/registry/pods/default/p", json::dump(old));
+  w.restart();
+
+  const auto labelled = w.patch(api::kPods, "default", "p", {{"metadata", {{"labels", {{"a", "b"}}}}}});
+  REQUIRE(labelled);
+  Json now = (*labelled)->json();
+  CHECK(now["spec"] == (*made)->json()["spec"]);
+  CHECK(now["metadata"]["generation"] == 1);
+  now["spec"]["containers"][0]["resources"]["requests"]["memory"] = "65k";
+  const auto refused = w.update(api::kPods, "default", now);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.find("may not change") != std::string::npos);
+}
+
 TEST_CASE("registry: nothing is written that could not be read again") {
   World w;
   const api::Gvr revisions{"apps", "v1", "controllerrevisions"};

@@ -8,6 +8,7 @@
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
 #include "kube/api/field_errors.h"
+#include "kube/api/stored_quantities.h"
 #include "kube/api/strategic_merge.h"
 #include "kube/api/validation.h"
 #include "lib/json/patch.h"
@@ -145,6 +146,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     const api::ObjectPtr shown = custom ? TRY(views.show(call.row, before)) : before;
     Json old_stored = shown->json();
     const bool has_later = options.keeps_later_fields && !custom && take_later_fields(*call.stored.schema, old_stored);
+    if (!custom && call.request.subresource != "status") api::canonicalize_quantities(*call.stored.schema, old_stored);
     Json converted;
     if (call.row.stored_as) from_stored(call.row, converted = old_stored);
     const Json& old = call.row.stored_as ? converted : old_stored;

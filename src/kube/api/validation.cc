@@ -4,7 +4,6 @@
 #include <set>
 
 #include "kube/api/custom_kind.h"
-#include "kube/api/decode.h"
 #include "kube/api/kinds.h"
 #include "kube/api/not_honoured.h"
 #include "kube/api/pod_resize.h"
@@ -222,10 +221,8 @@ Status validate_create(const Resource& resource, const Json& object, std::vector
   return finish(errors, resource, object, warnings);
 }
 
-namespace {
-
-Status check_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource,
-                    std::vector<std::string>* warnings) {
+Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource,
+                       std::vector<std::string>* warnings) {
   FieldErrors errors;
   if (subresource == "scale" && resource.custom == nullptr) {
     validate_scale(errors, object);
@@ -245,19 +242,6 @@ Status check_update(const Resource& resource, const Json& object, const Json& ol
   }
   if (subresource != "status") warn_not_honoured(errors, resource, object);
   return finish(errors, resource, object, warnings);
-}
-
-}  // namespace
-
-Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource,
-                       std::vector<std::string>* warnings) {
-  Status valid = check_update(resource, object, old, subresource, warnings);
-  if (valid || resource.custom != nullptr || resource.stored_as) return valid;
-  // 7a9bd3d9 stored 62.5Ki as 64000, which an update decodes as 64k. That does not change an immutable field.
-  Json decoded = old;
-  std::vector<std::string> unused;
-  if (!decode(resource, decoded, FieldValidation::kIgnore, unused) || decoded == old) return valid;
-  return check_update(resource, object, decoded, subresource, warnings);
 }
 
 }  // namespace skerry::api

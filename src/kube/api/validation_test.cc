@@ -203,16 +203,6 @@ TEST_CASE("validation: what an update of a pod may change") {
         std::string::npos);
 }
 
-TEST_CASE("validation: a pod that was stored with a quantity in another form can be updated") {
-  Json old = made(kPods, kPod);
-  Json now = old;
-  old["spec"]["containers"][0]["resources"]["requests"]["memory"] = "64000";
-  now["spec"]["containers"][0]["resources"]["requests"]["memory"] = "64k";
-  CHECK(update_error(kPods, now, old) == "");
-  now["spec"]["containers"][0]["resources"]["requests"]["memory"] = "65k";
-  CHECK(update_error(kPods, now, old).find("may not change") != std::string::npos);
-}
-
 TEST_CASE("validation: a DaemonSet's pods are taken away first, or joined by new ones first") {
   auto error = [](const char* rolling) {
     return create_error(kDaemonSets, std::string(R"({"metadata":{"name":"d","namespace":"n"},"spec":{"selector":

@@ -4,6 +4,7 @@
 #include "kube/api/apply/merge.h"
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
+#include "kube/api/stored_quantities.h"
 #include "kube/api/strategic_merge.h"
 #include "kube/api/validation.h"
 #include "kube/kubeconfig/proof.h"
@@ -99,7 +100,9 @@ Result<api::ObjectPtr> LocalApi::write(const http::Request& request, http::Respo
     if (options.dry_run || site_->end_own(object->meta().uid)) return object;
     TRY(site_->propose_deletion(change, object->meta()));
   } else {
-    const Json before = object->json(), after = TRY(written_on_site(request, route, options, row, before));
+    Json before = object->json();
+    if (row.custom == nullptr) api::canonicalize_quantities(*row.schema, before);
+    const Json after = TRY(written_on_site(request, route, options, row, before));
     TRY(site_->propose(change, route.gvr, before, after));
     result = api::Object::from_json(after);
     if (options.dry_run || change.fields.empty()) return result;
