@@ -169,6 +169,7 @@ const Key* Keyring::find(Method method, std::string_view name) const {
 
 Result<std::string> Keyring::unseal(std::string_view path, std::string_view value) const {
   const Error unknown(Reason::kServiceUnavailable, std::string(path) + " is encrypted in a way that is not known here");
+  if (!is_sealed(value)) return unknown;
   // "k8s:enc:aesgcm:v1:name:..."
   std::string_view rest = value.substr(kMark.size());
   std::string_view parts[3];

@@ -73,6 +73,8 @@ TEST_CASE("keyring: a lost key, or another one by its name, is told") {
   CHECK(other.error().message == path + " is encrypted, and the aesgcm key \"k1\" that is here does not open it");
   CHECK(!ring.unseal(path, "k8s:enc:kms:v2:x:y"));
   CHECK(!ring.unseal(path, "k8s:enc:aesgcm"));
+  CHECK(!ring.unseal(path, "k"));
+  CHECK(!ring.unseal(path, "12345678" + sealed.substr(8)));
   CHECK(!Keyring().unseal(path, sealed));
   CHECK(ring.key_for("/registry/leases.coordination.k8s.io/a/b") == nullptr);
 }
