@@ -4,6 +4,7 @@
 #include <array>
 
 #include "lib/cel/library.h"
+#include "lib/cel/operate.h"
 #include "lib/cel/unify.h"
 
 namespace skerry::cel {
@@ -30,14 +31,14 @@ class Checker {
   void problem(const Expr& at, const std::string& what) {
     if (!environment_.unchecked) problems_.add(at.offset, what);
   }
+  static void replace_with_error(Expr& at, Value error) {
+    at.kind = Expr::Kind::kLiteral;
+    at.args.clear();
+    at.literal = error;
+  }
   void undeclared(Expr& at, const std::string& name) {
     at.type = simple(Kind::kError);
-    if (environment_.unchecked) {
-      at.kind = Expr::Kind::kLiteral;
-      at.args.clear();
-      at.literal = Value::error("undeclared reference");
-      return;
-    }
+    if (environment_.unchecked) return replace_with_error(at, Value::error("undeclared reference"));
     problems_.add(at.offset, "undeclared reference to '" + name + "' (in container '" + environment_.container + "')");
   }
   void mismatch(const Expr& at, const TypeRef& wanted, const TypeRef& found) {
@@ -183,8 +184,10 @@ class Checker {
       e.type = simple(Kind::kBool);
       return;
     }
+    bool arity_matches = false;
     for (const Overload& o : overloads(e.name)) {
       if (o.member != e.member || o.args.size() != types.size()) continue;
+      arity_matches = true;
       std::array<TypeRef, 26> letters;
       std::vector<TypeRef> wanted;
       for (const TypeRef& arg : o.args) wanted.push_back(instance(arg, letters));
@@ -203,6 +206,8 @@ class Checker {
     }
     problem(e, "found no matching overload for '" + e.name + "' applied to '" + signature + ")'");
     e.type = simple(environment_.unchecked ? Kind::kDyn : Kind::kError);
+    // Later steps take the number of arguments for granted.
+    if (environment_.unchecked && !arity_matches) replace_with_error(e, no_overload());
   }
 
   // With new parameters for "A" and "B".

@@ -74,6 +74,15 @@ TEST_CASE("cel: a stored list can be read after its schema has become that of an
   CHECK(run("dyn(self)[0]", {{{"self", type}}}, {Value::json(e, stored, type.get())}) == "7");
 }
 
+TEST_CASE("cel: an unchecked call with the wrong number of arguments fails when it is evaluated") {
+  for (const char* call : {"or()", "optional.none().or()", "optional.none().orValue()", "findAll('a')",
+                           "matches('a')", "duration('1s', 2)", "timestamp('a', 'b')"}) {
+    CAPTURE(call);
+    CHECK(run(call, {.unchecked = true}) == "error: no such overload");
+    CHECK(run(std::string(call) + " || true", {.unchecked = true}) == "true");
+  }
+}
+
 TEST_CASE("cel: faults are told as cel-go tells them") {
   check_all({
       {"1 + x", "ERROR: <input>:1:5: undeclared reference to 'x' (in container '')\n | 1 + x\n | ....^"},
