@@ -6,6 +6,7 @@
 
 #include "control/controllers/object_util.h"
 #include "kube/api/quantity.h"
+#include "kube/api/stored_quantities.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -160,7 +161,12 @@ std::vector<size_t> beyond_history(const std::vector<ReplicaSetFacts>& old, int6
   return gone;
 }
 
-bool same_template(const Json& a, const Json& b) { return comparable(a) == comparable(b); }
+bool same_template(const Json& a, const Json& b) {
+  Json first = comparable(a), second = comparable(b);
+  api::canonicalize_template_quantities(first);
+  api::canonicalize_template_quantities(second);
+  return first == second;
+}
 
 std::string template_hash(const Json& pod_template, int64_t collision_count) {
   return hash_of(comparable(pod_template), collision_count);

@@ -110,6 +110,12 @@ TEST_CASE("deployment: history beyond the limit goes, oldest revision first, but
   CHECK(beyond_history(old, 10).empty());
 }
 
+TEST_CASE("deployment: a ReplicaSet has the template although it spells a quantity differently") {
+  const auto with = [](const char* amount) { return Json{{"spec", {{"overhead", {{"memory", amount}}}}}}; };
+  CHECK(same_template(with("64k"), with("64000")));
+  CHECK_FALSE(same_template(with("65k"), with("64000")));
+}
+
 TEST_CASE("deployment: the template hash depends on the template and the collision count only") {
   Json a = {{"metadata", {{"labels", {{"app", "x"}}}}}, {"spec", {{"containers", Json::array()}}}};
   Json b = a;

@@ -11,7 +11,7 @@ namespace {
 // The data of a revision is never decoded, so its quantities stay in the form that they were first stored in.
 Json canonical_data(Json data) {
   if (json::find(data, {"spec", "template"}).is_object())
-    api::canonicalize_quantities(*api::find_schema("core/v1.PodTemplateSpec"), data["spec"]["template"]);
+    api::canonicalize_template_quantities(data["spec"]["template"]);
   return data;
 }
 

@@ -15,4 +15,8 @@ void canonicalize_quantities(const Schema& schema, Json& value) {
   }
 }
 
+void canonicalize_template_quantities(Json& pod_template) {
+  canonicalize_quantities(*find_schema("core/v1.PodTemplateSpec"), pod_template);
+}
+
 }  // namespace skerry::api

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Workloads whose quantities the last release ($LAST) stored in another form can be updated, and keep their containers."""
+import os
+
+from compatibility.machines import CURRENT, restart
+from lib import Lan, check, done
+
+PODS, APPS = "/api/v1/namespaces/default/pods", "/apis/apps/v1/namespaces/default/"
+SPEC = {"terminationGracePeriodSeconds": 0, "containers": [{
+    "name": "main", "image": "skerry.local/busybox:1", "command": ["sleep", "3600"], "resources": {"requests": {"memory": "62.5Ki"}},
+    "resizePolicy": [{"resourceName": "memory", "restartPolicy": "RestartContainer"}]}]}
+WORKLOADS = ["statefulsets", "daemonsets", "deployments"]
+
+
+def containers():
+    return {pod["metadata"]["name"]: status["containerID"] for pod in server.must("GET", PODS)["items"]
+            for status in pod["status"].get("containerStatuses", []) if status["ready"]}
+
+
+def names(kind):
+    return {item["metadata"]["name"] for item in server.must("GET", APPS + kind)["items"]}
+
+
+def is_rolled_out():
+    status = server.must("GET", APPS + "deployments/deployments")["status"]
+    return all(status.get(count) == 1 for count in ("replicas", "updatedReplicas", "availableReplicas"))
+
+
+def is_observed(path):
+    found = server.must("GET", path)
+    return found["status"].get("observedGeneration") == found["metadata"]["generation"]
+
+
+lan = Lan()
+server = lan.machine().run("server", node=True, executable=os.environ["LAST"])
+lan.until("the default service account exists", lambda: server.ask("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
+server.must("POST", PODS, {"metadata": {"name": "bare"}, "spec": SPEC})
+for kind in WORKLOADS:
+    server.must("POST", APPS + kind, {"metadata": {"name": kind}, "spec": {
+        "selector": {"matchLabels": {"app": kind}}, "template": {"metadata": {"labels": {"app": kind}}, "spec": SPEC}}})
+lan.until("the last release creates ReplicaSets without end", lambda: len(names("replicasets")) > 3)
+kept = lan.until("the other pods run", lambda: len(found := {
+    name: container for name, container in containers().items() if not name.startswith("deployments")}) == 3 and found)
+check("64000" in str(server.must("GET", APPS + "statefulsets/statefulsets")["spec"]), "the last release stores 62.5Ki as 64000")
+
+restart(server, CURRENT)
+lan.until("the Deployment settles without an update", lambda: is_rolled_out() and len(containers()) == 4)
+before, replica_sets = containers(), names("replicasets")
+paths = [APPS + f"{kind}/{kind}" for kind in WORKLOADS]
+for path in PODS + "/bare", *paths:
+    generation = server.must("GET", path)["metadata"]["generation"]
+    server.patch(path, {"metadata": {"labels": {"updated": "yes"}}})
+    check(server.must("GET", path)["metadata"]["generation"] == generation, f"a new label keeps the generation of {path}")
+for path in paths:
+    server.patch(path, {"spec": {"revisionHistoryLimit": 5}})
+    lan.until(f"the controller has seen {path}", lambda own=path: is_observed(own))
+check(len(names("controllerrevisions")) == 2 and names("replicasets") <= replica_sets, "no workload has a new revision")
+check(containers() == before | kept, "no container is replaced")
+done()
