@@ -162,10 +162,10 @@ std::vector<size_t> beyond_history(const std::vector<ReplicaSetFacts>& old, int6
 }
 
 bool same_template(const Json& a, const Json& b) {
-  Json first = comparable(a), second = comparable(b);
-  api::canonicalize_template_quantities(first);
-  api::canonicalize_template_quantities(second);
-  return first == second;
+  const Json wanted = comparable(b);
+  Json found = comparable(a);
+  api::keep_stored_quantities(*api::find_schema("core/v1.PodTemplateSpec"), wanted, found);
+  return found == wanted;
 }
 
 std::string template_hash(const Json& pod_template, int64_t collision_count) {

@@ -45,7 +45,7 @@ Sizes scale_in_proportion(const DeploymentFacts& d, const std::vector<ReplicaSet
 // Which old ReplicaSets to delete so that `limit` remain (indexes).
 std::vector<size_t> beyond_history(const std::vector<ReplicaSetFacts>& old, int64_t limit);
 
-// PodTemplateSpecs without the label pod-template-hash.
+// Compares the PodTemplateSpec `a` of a ReplicaSet with `b` of a Deployment, without the label pod-template-hash.
 bool same_template(const Json& a, const Json& b);
 std::string template_hash(const Json& pod_template, int64_t collision_count);
 

@@ -3,17 +3,9 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
-#include "kube/api/stored_quantities.h"
 
 namespace skerry::controllers {
 namespace {
-
-// The data of a revision is never decoded, so its quantities stay in the form that they were first stored in.
-Json canonical_data(Json data) {
-  if (json::find(data, {"spec", "template"}).is_object())
-    api::canonicalize_template_quantities(data["spec"]["template"]);
-  return data;
-}
 
 // The name has the hash of another template: the next one is made with another count.
 Status note_collision(client::Client& client, const Claimant& owner, Json object) {
@@ -75,10 +67,9 @@ Json revision_data(const Json& object) {
 
 RevisionPlan plan_revisions(std::vector<Revision> all, const Json& data, size_t max_name) {
   std::stable_sort(all.begin(), all.end(), [](auto& a, auto& b) { return a.number < b.number; });
-  const Json wanted = canonical_data(data);
   RevisionPlan plan;
   for (Revision& r : all) {
-    const bool is_present = canonical_data(r.data) == wanted && r.name.size() <= max_name;
+    const bool is_present = r.data == data && r.name.size() <= max_name;
     if (!is_present) plan.number = r.number + 1;
     (is_present ? plan.present : plan.old).push_back(std::move(r));
   }

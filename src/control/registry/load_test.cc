@@ -37,7 +37,7 @@ TEST_CASE("registry: an event that cannot be read is passed over and goes; anyth
 TEST_CASE("registry: a quantity that was stored in another form is not changed by an update") {
   World w;
   const auto containers = [](const char* memory) {
-    Json container = {{"name", "c"}, {"image", "i"}, {"args", {"64000"}}};
+    Json container = {{"name", "c"}, {"image", "i"}};
     container["resources"]["requests"]["memory"] = memory;
     return Json{{"containers", Json::array({container})}};
   };
@@ -51,8 +51,13 @@ TEST_CASE("registry: a quantity that was stored in another form is not changed b
   const auto labelled = w.patch(api::kPods, "default", "p", {{"metadata", {{"labels", {{"a", "b"}}}}}});
   REQUIRE(labelled);
   Json now = (*labelled)->json();
-  CHECK(now["spec"] == (*made)->json()["spec"]);
+  CHECK(now["spec"] == old["spec"]);
   CHECK(now["metadata"]["generation"] == 1);
+  now["spec"]["containers"][0]["resources"]["requests"]["memory"] = "62.5Ki";
+  const auto same = w.update(api::kPods, "default", now);
+  REQUIRE(same);
+  CHECK((*same)->json()["spec"] == old["spec"]);
+  CHECK((*same)->json()["metadata"]["generation"] == 1);
   now["spec"]["containers"][0]["resources"]["requests"]["memory"] = "65k";
   const auto refused = w.update(api::kPods, "default", now);
   REQUIRE_FALSE(refused);

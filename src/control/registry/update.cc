@@ -146,7 +146,6 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     const api::ObjectPtr shown = custom ? TRY(views.show(call.row, before)) : before;
     Json old_stored = shown->json();
     const bool has_later = options.keeps_later_fields && !custom && take_later_fields(*call.stored.schema, old_stored);
-    if (!custom && call.request.subresource != "status") api::canonicalize_quantities(*call.stored.schema, old_stored);
     Json converted;
     if (call.row.stored_as) from_stored(call.row, converted = old_stored);
     const Json& old = call.row.stored_as ? converted : old_stored;
@@ -176,6 +175,8 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     if (mode.admit_whole) TRY(mutate(call, api::Verb::kUpdate, object, &old));
 
     to_stored(call.row, object);
+    if (!custom && call.request.subresource != "status")
+      api::keep_stored_quantities(*call.stored.schema, old_stored, object);
     // Annotations may carry a part of the spec (convert_autoscaler.h), which who writes the status may not change.
     if (!whole && !custom && call.row.stored_as) object["spec"] = json::find(old_stored, "spec");
     ServiceAllocator::Choice choice(*services, random);

@@ -1,22 +1,26 @@
 #include "kube/api/stored_quantities.h"
 
+#include <algorithm>
+
 #include "kube/api/quantity.h"
 
 namespace skerry::api {
 
-void canonicalize_quantities(const Schema& schema, Json& value) {
+void keep_stored_quantities(const Schema& schema, const Json& stored, Json& value) {
+  if (stored.type() != value.type() || stored == value) return;
   if (schema.kind == ValueKind::kQuantity && value.is_string()) {
-    if (const auto parsed = Quantity::parse(value.get_ref<const std::string&>())) value = parsed->to_string();
-  } else if (schema.items != nullptr && value.is_structured()) {
-    for (Json& element : value) canonicalize_quantities(*schema.items, element);
-  } else if (schema.kind == ValueKind::kObject && value.is_object()) {
-    for (const auto& [name, member] : value.items())
-      if (const Field* field = schema.find(name)) canonicalize_quantities(*field->schema, member);
+    const auto parsed = Quantity::parse(stored.get_ref<const std::string&>());
+    if (parsed && parsed->to_string() == value.get_ref<const std::string&>()) value = stored;
+  } else if (schema.items != nullptr && value.is_array()) {
+    for (size_t i = 0; i < std::min(stored.size(), value.size()); ++i)
+      keep_stored_quantities(*schema.items, stored[i], value[i]);
+  } else if (value.is_object()) {
+    for (const auto& [name, member] : value.items()) {
+      const Field* field = schema.find(name);
+      if (const Schema* inner = field != nullptr ? field->schema : schema.items)
+        keep_stored_quantities(*inner, json::find(stored, name), member);
+    }
   }
-}
-
-void canonicalize_template_quantities(Json& pod_template) {
-  canonicalize_quantities(*find_schema("core/v1.PodTemplateSpec"), pod_template);
 }
 
 }  // namespace skerry::api

@@ -6,9 +6,9 @@
 
 namespace skerry::api {
 
-// 7a9bd3d9 stored 62.5Ki as 64000, which decode() turns into 64k. This does the same to a stored object of a built-in
-// kind and changes nothing else, so that it can be compared with a decoded one.
-void canonicalize_quantities(const Schema& schema, Json& value);
-void canonicalize_template_quantities(Json& pod_template);
+// 7a9bd3d9 stored 62.5Ki as 64000, which decode() turns into 64k. Where a quantity in `value` differs from `stored` only
+// in this way, it gets the stored text back. Validation, controllers and drift detection compare objects as text, and
+// would take the other form for a change.
+void keep_stored_quantities(const Schema& schema, const Json& stored, Json& value);
 
 }  // namespace skerry::api

@@ -49,6 +49,7 @@ Result<Json> written_on_site(const http::Request& request, const apiserver::Rout
   std::vector<std::string> warnings;
   TRY(api::decode(row, after, TRY(api::parse_field_validation(options.field_validation)), warnings));
   TRY(api::set_defaults(row, after));
+  api::keep_stored_quantities(*row.schema, before, after);
   Json& metadata = after["metadata"];
   metadata.erase("managedFields");
   for (const char* key : {"namespace", "uid", "creationTimestamp", "generation", "resourceVersion"})
@@ -100,9 +101,7 @@ Result<api::ObjectPtr> LocalApi::write(const http::Request& request, http::Respo
     if (options.dry_run || site_->end_own(object->meta().uid)) return object;
     TRY(site_->propose_deletion(change, object->meta()));
   } else {
-    Json before = object->json();
-    if (row.custom == nullptr) api::canonicalize_quantities(*row.schema, before);
-    const Json after = TRY(written_on_site(request, route, options, row, before));
+    const Json before = object->json(), after = TRY(written_on_site(request, route, options, row, before));
     TRY(site_->propose(change, route.gvr, before, after));
     result = api::Object::from_json(after);
     if (options.dry_run || change.fields.empty()) return result;

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Workloads whose quantities the last release ($LAST) stored in another form can be updated, and keep their containers."""
+import json
 import os
 
-from compatibility.machines import CURRENT, restart
+from compatibility.machines import CURRENT, kubectl, restart
 from lib import Lan, check, done
 
 PODS, APPS = "/api/v1/namespaces/default/pods", "/apis/apps/v1/namespaces/default/"
@@ -10,6 +11,11 @@ SPEC = {"terminationGracePeriodSeconds": 0, "containers": [{
     "name": "main", "image": "skerry.local/busybox:1", "command": ["sleep", "3600"], "resources": {"requests": {"memory": "62.5Ki"}},
     "resizePolicy": [{"resourceName": "memory", "restartPolicy": "RestartContainer"}]}]}
 WORKLOADS = ["statefulsets", "daemonsets", "deployments"]
+
+
+def manifest(kind):
+    return {"metadata": {"name": kind}, "spec": {
+        "selector": {"matchLabels": {"app": kind}}, "template": {"metadata": {"labels": {"app": kind}}, "spec": SPEC}}}
 
 
 def containers():
@@ -36,8 +42,7 @@ server = lan.machine().run("server", node=True, executable=os.environ["LAST"])
 lan.until("the default service account exists", lambda: server.ask("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
 server.must("POST", PODS, {"metadata": {"name": "bare"}, "spec": SPEC})
 for kind in WORKLOADS:
-    server.must("POST", APPS + kind, {"metadata": {"name": kind}, "spec": {
-        "selector": {"matchLabels": {"app": kind}}, "template": {"metadata": {"labels": {"app": kind}}, "spec": SPEC}}})
+    server.must("POST", APPS + kind, manifest(kind))
 lan.until("the last release creates ReplicaSets without end", lambda: len(names("replicasets")) > 3)
 kept = lan.until("the other pods run", lambda: len(found := {
     name: container for name, container in containers().items() if not name.startswith("deployments")}) == 3 and found)
@@ -54,6 +59,19 @@ for path in PODS + "/bare", *paths:
 for path in paths:
     server.patch(path, {"spec": {"revisionHistoryLimit": 5}})
     lan.until(f"the controller has seen {path}", lambda own=path: is_observed(own))
+live = server.must("GET", paths[0])["spec"]
+applied = kubectl(server, "apply", "--server-side", "--force-conflicts", "--dry-run=server", "--output=json", "--filename=-", stdin=json.dumps(
+    {"apiVersion": "apps/v1", "kind": "StatefulSet", **manifest("statefulsets")}))
+check(json.loads(applied)["spec"] == live, "the original manifest does not differ from the live object")
 check(len(names("controllerrevisions")) == 2 and names("replicasets") <= replica_sets, "no workload has a new revision")
 check(containers() == before | kept, "no container is replaced")
+
+# The last release cannot run the Deployment.
+server.must("DELETE", paths.pop())
+lan.until("the Deployment's pod is gone", lambda: len(containers()) == 3)
+server.patch(paths[0] + "/scale", {"spec": {"replicas": 2}})
+restart(server, os.environ["LAST"])
+server.patch(paths[0] + "/scale", {"spec": {"replicas": 3}})
+lan.until("the last release scales the StatefulSet", lambda: len(containers()) == 5)
+check(len(names("controllerrevisions")) == 2 and kept.items() <= containers().items(), "a rollback replaces no container")
 done()
