@@ -164,7 +164,7 @@ std::vector<size_t> beyond_history(const std::vector<ReplicaSetFacts>& old, int6
 bool same_template(const Json& a, const Json& b) {
   const Json wanted = comparable(b);
   Json found = comparable(a);
-  api::keep_stored_quantities(*api::find_schema("core/v1.PodTemplateSpec"), wanted, found);
+  api::keep_stored_template_quantities(wanted, found);
   return found == wanted;
 }
 

@@ -23,4 +23,8 @@ void keep_stored_quantities(const Schema& schema, const Json& stored, Json& valu
   }
 }
 
+void keep_stored_template_quantities(const Json& stored, Json& pod_template) {
+  keep_stored_quantities(*find_schema("core/v1.PodTemplateSpec"), stored, pod_template);
+}
+
 }  // namespace skerry::api

@@ -120,7 +120,7 @@ class Site final : public agent::Guest, client::Reconciler {
   void speak_for_held(Round& round);
   // site_view.cc
   const Json& known_object(const std::string& uid) const;
-  Json template_of(const api::Meta& pod) const;
+  Json template_of(const api::Meta& pod, const Json& workload) const;
   void add_revisions(const Json& workload, std::vector<Json>& out) const;
   Json shown_workload(const Json& base, const std::vector<Json>& pods) const;
   Status begin(Change& change, const api::Gvr& gvr, const api::Meta& object) const;

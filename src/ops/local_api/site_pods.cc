@@ -214,7 +214,7 @@ void Site::choose_model(Workload& workload, const std::vector<api::ObjectPtr>& l
   int best = 0;
   const std::string so_far = json::str(workload.model, {"metadata", "uid"});
   for (const api::ObjectPtr& pod : live) {
-    Json made_from = template_of(pod->meta());
+    Json made_from = template_of(pod->meta(), workload.object);
     const int rank =
         1 + (pod->meta().uid == so_far) + 2 * (made_from == json::find(workload.object, {"spec", "template"}));
     if (made_from.is_null() || rank <= best) continue;
@@ -333,7 +333,7 @@ void Site::roll(Steering& s, const std::vector<api::ObjectPtr>& pods, const std:
     Member m{.uid = pod->meta().uid};
     const auto held = held_.find(m.uid);
     const auto running = round.running.find(m.uid);
-    const Json made_from = template_of(pod->meta());
+    const Json made_from = template_of(pod->meta(), s.wanted);
     const bool active = api::is_pod_active(running != round.running.end() ? running->second : pod->json());
     m.ready = running != round.running.end() && api::is_pod_ready(running->second);
     m.is = held != held_.end() ? Is::kHeld : Is::kRunning;
@@ -352,7 +352,7 @@ void Site::roll(Steering& s, const std::vector<api::ObjectPtr>& pods, const std:
     members.push_back(std::move(m));
   }
   const Json model = stateful ? pods[0]->json() : s.workload.model;
-  const Json made_from = stateful ? template_of(pods[0]->meta()) : s.workload.model_template;
+  const Json made_from = stateful ? template_of(pods[0]->meta(), s.wanted) : s.workload.model_template;
   const Fields fields = s.fields_for(made_from);
   const std::string look = controllers::hash_of(pod_like(model, fields, "", "", "").at("spec"), 0) +
                            controllers::hash_of(json::find(s.pod_template(), "metadata"), 0) +

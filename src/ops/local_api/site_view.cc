@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/stored_quantities.h"
 #include "kube/api/validation.h"
 #include "lib/base/strings.h"
 #include "ops/local_api/site.h"
@@ -57,9 +58,14 @@ const Json& Site::known_object(const std::string& uid) const {
   return none;
 }
 
-Json Site::template_of(const api::Meta& pod) const {
-  for (const Json& object : json::list_of(*known_, "objects"))
-    if (is_revision_of(object, pod)) return template_of_revision(object);
+// With the quantities in the form that `workload` has, so that the two templates can be compared.
+Json Site::template_of(const api::Meta& pod, const Json& workload) const {
+  for (const Json& object : json::list_of(*known_, "objects")) {
+    if (!is_revision_of(object, pod)) continue;
+    Json made_from = template_of_revision(object);
+    api::keep_stored_template_quantities(json::find(workload, {"spec", "template"}), made_from);
+    return made_from;
+  }
   return Json();
 }
 
@@ -106,7 +112,7 @@ Json Site::shown_workload(const Json& base, const std::vector<Json>& pods) const
     ++all;
     ready += api::is_pod_ready(pod);
     updated += steered != workloads_.end() ? steered->second.fitting.contains(meta.uid)
-                                           : template_of(meta) == json::find(base, {"spec", "template"});
+                                           : template_of(meta, base) == json::find(base, {"spec", "template"});
   }
   Json& status = object["status"];
   status["observedGeneration"] = generation;

@@ -54,8 +54,11 @@ before, replica_sets = containers(), names("replicasets")
 paths = [APPS + f"{kind}/{kind}" for kind in WORKLOADS]
 for path in PODS + "/bare", *paths:
     generation = server.must("GET", path)["metadata"]["generation"]
-    server.patch(path, {"metadata": {"labels": {"updated": "yes"}}})
-    check(server.must("GET", path)["metadata"]["generation"] == generation, f"a new label keeps the generation of {path}")
+    server.patch(path + "?fieldManager=labeller", {"metadata": {"labels": {"updated": "yes"}}})
+    metadata = server.must("GET", path)["metadata"]
+    check(metadata["generation"] == generation, f"a new label keeps the generation of {path}")
+    check([list(entry["fieldsV1"]) for entry in metadata["managedFields"] if entry["manager"] == "labeller"] == [["f:metadata"]],
+          "its writer owns no field of the spec")
 for path in paths:
     server.patch(path, {"spec": {"revisionHistoryLimit": 5}})
     lan.until(f"the controller has seen {path}", lambda own=path: is_observed(own))
