@@ -3,8 +3,8 @@
 import json
 import os
 
-from compatibility.machines import CURRENT, kubectl, restart
-from lib import Lan, check, done
+from compatibility.machines import CURRENT, kubectl, restart, skerry
+from lib import Lan, check, done, sh
 
 PODS, APPS = "/api/v1/namespaces/default/pods", "/apis/apps/v1/namespaces/default/"
 SPEC = {"terminationGracePeriodSeconds": 0, "containers": [{
@@ -32,13 +32,23 @@ def is_rolled_out():
     return all(status.get(count) == 1 for count in ("replicas", "updatedReplicas", "availableReplicas"))
 
 
+def local(*argv):
+    return sh(*agent.inside, CURRENT, "kubectl", "--local", *argv, check=False,
+              env={"SKERRY_RUN_DIR": agent.dir + "/run", "HOME": agent.dir, "PATH": os.environ["PATH"]}).stdout
+
+
+def local_pods():
+    return local("get", "pods", "--selector=app=deployments", "--output=name").split()
+
+
 def is_observed(path):
     found = server.must("GET", path)
     return found["status"].get("observedGeneration") == found["metadata"]["generation"]
 
 
 lan = Lan()
-server = lan.machine().run("server", node=True, executable=os.environ["LAST"])
+server = lan.machine().run("server", executable=os.environ["LAST"])
+agent = lan.agent(server)
 lan.until("the default service account exists", lambda: server.ask("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
 server.must("POST", PODS, {"metadata": {"name": "bare"}, "spec": SPEC})
 for kind in WORKLOADS:
@@ -68,6 +78,15 @@ applied = kubectl(server, "apply", "--server-side", "--force-conflicts", "--dry-
 check(json.loads(applied)["spec"] == live, "the original manifest does not differ from the live object")
 check(len(names("controllerrevisions")) == 2 and names("replicasets") <= replica_sets, "no workload has a new revision")
 check(containers() == before | kept, "no container is replaced")
+
+lan.cut(agent)
+lan.until("the node counts its pod as updated", lambda: "successfully" in local("rollout", "status", "--watch=false", "deployment/deployments"))
+lan.until("it accepts an offline edit", lambda: "updated" in local("set", "env", "deployment/deployments", "EDITED=yes"))
+lan.until("its own pod replaces the cluster's", lambda: ["-site-" in name for name in local_pods()] == [True])
+lan.heal()
+lan.until("the edit reaches the server", lambda: "Pending" in skerry(server, "local-changes", "list"))
+skerry(server, "local-changes", "accept", agent.name, "1")
+lan.until("the cluster's pod takes over", lambda: ["-site-" in name for name in local_pods()] == [False] and "EDITED" in str(server.must("GET", PODS)))
 
 # The last release cannot run the Deployment.
 server.must("DELETE", paths.pop())
