@@ -48,7 +48,7 @@ std::optional<Url> Url::parse(std::string_view text) {
     authority.remove_prefix(port);
   }
   if (!authority.empty()) url.port = std::string(authority.substr(1));
-  if (url.host.empty() || url.port.size() > 5) return std::nullopt;
+  if (url.host.empty() || url.host.find_first_of("[]") != url.host.npos || url.port.size() > 5) return std::nullopt;
   if (!std::all_of(url.port.begin(), url.port.end(), [](char c) { return c >= '0' && c <= '9'; })) return std::nullopt;
   return url;
 }

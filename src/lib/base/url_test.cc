@@ -20,4 +20,5 @@ TEST_CASE("url: its parts, and its authority as others write it") {
   for (auto bad :
        {"", "a:80", "://a", "http://", "http://a:b", "http://a:123456", "http://[::1", "http://[::1]x", "http://a b"})
     CHECK_FALSE(Url::parse(bad).has_value());
+  for (auto bracket : {"http://[[a]/", "http://a[b/", "http://a]/"}) CHECK_FALSE(Url::parse(bracket).has_value());
 }
