@@ -75,8 +75,8 @@ TEST_CASE("cel: a stored list can be read after its schema has become that of an
 }
 
 TEST_CASE("cel: an unchecked call with the wrong number of arguments fails when it is evaluated") {
-  for (const char* call : {"or()", "optional.none().or()", "optional.none().orValue()", "findAll('a')",
-                           "matches('a')", "duration('1s', 2)", "timestamp('a', 'b')"}) {
+  for (const char* call : {"or()", "optional.none().or()", "optional.none().orValue()", "findAll('a')", "matches('a')",
+                           "duration('1s', 2)", "timestamp('a', 'b')"}) {
     CAPTURE(call);
     CHECK(run(call, {.unchecked = true}) == "error: no such overload");
     CHECK(run(std::string(call) + " || true", {.unchecked = true}) == "true");
