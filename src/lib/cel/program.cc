@@ -561,7 +561,7 @@ class Program::Compiler {
       for (const Overload& o : cel::overloads(e.name))
         if (o.member == e.member && o.args.size() == e.args.size()) all.push_back(&o);
     node.overloads = code_.overloads.emplace_front(std::move(all));
-    bool regex = (e.name == "matches" || e.name == "find" || e.name == "findAll") && e.args.size() > 1;
+    bool regex = e.name == "matches" || e.name == "find" || e.name == "findAll";
     if (!regex || e.args[1]->kind != Expr::Kind::kLiteral || !e.args[1]->literal.is(Kind::kString)) return;
     if (!keep_patterns_) return;
     if (auto compiled = Regex::compile(e.args[1]->literal.text()))
