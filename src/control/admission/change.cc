@@ -2,6 +2,7 @@
 
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
+#include "kube/api/stored_quantities.h"
 
 namespace skerry::admission {
 namespace {
@@ -49,6 +50,8 @@ Result<bool> take_over(const Attempt& attempt, const api::Resource& shown_as, co
   if (changed == before) return false;
   if (&shown_as == &attempt.row || own_kind(attempt)) object = std::move(changed);
   else object = TRY(convert(changed, shown_as, attempt.row));
+  if (attempt.existing && !attempt.row.custom && !own_kind(attempt))
+    api::keep_stored_quantities(*attempt.row.schema, *attempt.existing, object);
   return true;
 }
 

@@ -264,3 +264,23 @@ TEST_CASE("webhooks: deletions and connections; of a status only the status can 
   CHECK(pod["status"]["message"] == "seen");
   CHECK(pod["spec"] == before["spec"]);
 }
+
+TEST_CASE("webhooks: a patch does not change the text of a stored quantity") {
+  WebhookWorld w;
+  w.mutating = {hook("m")};
+  w.answer = [](auto&&...) -> Result<Json> {
+    return patch({{{"op", "add"}, {"path", "/metadata/labels"}, {"value", {{"seen", "yes"}}}}});
+  };
+  api::Request request = w.request(api::Verb::kUpdate);
+  request.gvr = api::kPods;
+  const Json stored = {
+      {"apiVersion", "v1"},
+      {"kind", "Pod"},
+      {"metadata", {{"name", "p"}, {"namespace", "default"}}},
+      {"spec", {{"overhead", {{"memory", "64000"}}}, {"containers", {{{"name", "c"}, {"image", "i"}}}}}}};
+  Json pod = stored;
+  Attempt update{request, *w.catalog.find(request.gvr), api::Verb::kUpdate, &pod, &stored, {}};
+  REQUIRE(w.chain.mutate(update, pod));
+  CHECK(pod["metadata"]["labels"]["seen"] == "yes");
+  CHECK(pod["spec"]["overhead"]["memory"] == "64000");
+}

@@ -171,12 +171,9 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     keep_server_fields(metadata, old["metadata"]);
     if (call.stored.is("", "Namespace")) label_with_name(object);
     metadata["resourceVersion"] = std::to_string(before->meta().revision);
-    const bool keeps_quantities = !custom && call.request.subresource != "status";
-    if (keeps_quantities) api::keep_stored_quantities(*call.row.schema, old, object);
+    if (!custom && call.request.subresource != "status") api::keep_stored_quantities(*call.row.schema, old, object);
     if (call.request.patch_type != api::PatchType::kApply) call.managed = managed_after(call, old, object, sent, had);
     if (mode.admit_whole) TRY(mutate(call, api::Verb::kUpdate, object, &old));
-    // The result of a mutation is decoded again.
-    if (keeps_quantities) api::keep_stored_quantities(*call.row.schema, old, object);
 
     to_stored(call.row, object);
     // Annotations may carry a part of the spec (convert_autoscaler.h), which who writes the status may not change.
