@@ -1,5 +1,6 @@
 """Runs a test machine with the executable of one version or another."""
 import os
+import subprocess
 
 from lib import SKERRY, Lan, Machine, sh
 
@@ -37,6 +38,12 @@ def skerry(machine: Machine, *argv: str) -> str:
 def kubectl(machine: Machine, *argv: str, stdin: str = "") -> str:
     """Runs the current kubectl against the machine's server."""
     return _run(machine, CURRENT, "kubectl", "--kubeconfig", machine.kubeconfig, "--cache-dir", machine.dir + "/cache", *argv, stdin=stdin)
+
+
+def local_kubectl(machine: Machine, *argv: str) -> subprocess.CompletedProcess[str]:
+    """Runs the machine's own kubectl against its local API. A failure is returned, not raised."""
+    return sh(*machine.inside, executable_of(machine), "kubectl", "--local", *argv, check=False,
+              env={"SKERRY_RUN_DIR": machine.dir + "/run", "HOME": machine.dir, "PATH": os.environ["PATH"]})
 
 
 def _run(machine: Machine, *argv: str, stdin: str = "") -> str:

@@ -4,10 +4,10 @@ import json
 import os
 
 from compatibility import sample
-from compatibility.machines import CURRENT, executable_of, restart, skerry, use
+from compatibility.machines import CURRENT, local_kubectl, restart, skerry, use
 from compatibility.objects import check_whole, differences, read_settled
 from compatibility.workload import PODS, Workload
-from lib import Lan, check, done, sh
+from lib import Lan, check, done
 
 LAST = os.environ["LAST"]
 
@@ -38,21 +38,16 @@ newcomer.lose_power()
 
 # ---- The agent's own state, without its server
 
-def local(*argv):
-    return sh(*agent.inside, executable_of(agent), "kubectl", "--local", *argv, check=False,
-              env={"SKERRY_RUN_DIR": agent.dir + "/run", "HOME": agent.dir, "PATH": os.environ["PATH"]})
-
-
 def mirror():
     """The objects that the agent keeps and does not change by itself; None until it answers."""
-    listed = local("get", "configmaps,services,deployments", "--all-namespaces", "--output", "json")
+    listed = local_kubectl(agent, "get", "configmaps,services,deployments", "--all-namespaces", "--output", "json")
     if listed.returncode == 0:
         return {"{kind}/{metadata[namespace]}/{metadata[name]}".format(**item): item for item in json.loads(listed.stdout)["items"]}
 
 
 def starts():
     """How often each pod has started, according to its volume."""
-    return [local("exec", name, "--", "cat", "/data/starts").stdout.count("started") for name in agent_pods]
+    return [local_kubectl(agent, "exec", name, "--", "cat", "/data/starts").stdout.count("started") for name in agent_pods]
 
 
 # Without the archives, pods can only start from the images that the other version has unpacked.
@@ -61,7 +56,7 @@ restart(agent, LAST)
 kept, images = lan.until("the agent answers locally", mirror), skerry(agent, "images", "list")
 check(all(f"ConfigMap/default/{name}" in kept for name in agent_pods), "its mirror has the ConfigMaps of its pods")
 lan.cut(agent)
-changed = local("patch", "configmap", agent_pods[0], "--patch", '{"data": {"changed": "on site"}}')
+changed = local_kubectl(agent, "patch", "configmap", agent_pods[0], "--patch", '{"data": {"changed": "on site"}}')
 check(changed.returncode == 0, "the last release takes a local change while it is offline" + (changed.stderr if changed.returncode else ""))
 kept = mirror()
 for boots, (version, executable) in enumerate([("this version", CURRENT), ("the last release", LAST), ("this version", CURRENT)], start=2):

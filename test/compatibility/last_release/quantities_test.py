@@ -3,8 +3,8 @@
 import json
 import os
 
-from compatibility.machines import CURRENT, kubectl, restart, skerry
-from lib import Lan, check, done, sh
+from compatibility.machines import CURRENT, kubectl, local_kubectl, restart, skerry
+from lib import Lan, check, done
 
 PODS, APPS = "/api/v1/namespaces/default/pods", "/apis/apps/v1/namespaces/default/"
 SPEC = {"terminationGracePeriodSeconds": 0, "containers": [{
@@ -32,13 +32,8 @@ def is_rolled_out():
     return all(status.get(count) == 1 for count in ("replicas", "updatedReplicas", "availableReplicas"))
 
 
-def local(*argv):
-    return sh(*agent.inside, CURRENT, "kubectl", "--local", *argv, check=False,
-              env={"SKERRY_RUN_DIR": agent.dir + "/run", "HOME": agent.dir, "PATH": os.environ["PATH"]}).stdout
-
-
 def local_pods():
-    return local("get", "pods", "--selector=app=deployments", "--output=name").split()
+    return local_kubectl(agent, "get", "pods", "--selector=app=deployments", "--output=name").stdout.split()
 
 
 def is_observed(path):
@@ -80,8 +75,9 @@ check(len(names("controllerrevisions")) == 2 and names("replicasets") <= replica
 check(containers() == before | kept, "no container is replaced")
 
 lan.cut(agent)
-lan.until("the node counts its pod as updated", lambda: "successfully" in local("rollout", "status", "--watch=false", "deployment/deployments"))
-lan.until("it accepts an offline edit", lambda: "updated" in local("set", "env", "deployment/deployments", "EDITED=yes"))
+lan.until("the node counts its pod as updated",
+          lambda: "successfully" in local_kubectl(agent, "rollout", "status", "--watch=false", "deployment/deployments").stdout)
+lan.until("it accepts an offline edit", lambda: "updated" in local_kubectl(agent, "set", "env", "deployment/deployments", "EDITED=yes").stdout)
 lan.until("its own pod replaces the cluster's", lambda: ["-site-" in name for name in local_pods()] == [True])
 lan.heal()
 lan.until("the edit reaches the server", lambda: "Pending" in skerry(server, "local-changes", "list"))
