@@ -1,7 +1,6 @@
 #include "kubectl/output/kyaml.h"
 
 #include <algorithm>
-#include <cstdio>
 
 #include "lib/base/strings.h"
 #include "lib/json/go_format.h"
@@ -12,12 +11,18 @@
 namespace skerry::output {
 namespace {
 
+// YAML forbids these in a quoted scalar, or reads them as line breaks. U+00A0 is escaped because kubectl does so.
+bool needs_escape(char32_t c) {
+  return (c < 0x20 && c != '\t') || c == '"' || c == '\\' || (c >= 0x7f && c <= 0xa0) || c == 0x2028 || c == 0x2029 ||
+         c == 0xfeff || c == 0xfffe || c == 0xffff;
+}
+
 // What some reader of YAML might take for something else is quoted.
 bool plain_key(const std::string& key) {
   for (size_t i = 0; i < key.size();) {
     json::CodePoint c = json::decode_utf8(key, i);
     bool mark = c.value == '-' || c.value == '.' || c.value == '/';
-    if (!json::is_identifier_char(c.value) && (!mark || i == 0)) return false;
+    if (needs_escape(c.value) || (!json::is_identifier_char(c.value) && (!mark || i == 0))) return false;
     i += c.length;
   }
   static constexpr std::string_view kWords[] = {"y", "n", "t", "f", "yes", "no", "on", "off", "true", "false", "null"};
@@ -29,34 +34,8 @@ void append_escaped(std::string& out, std::string_view text) {
   for (size_t i = 0; i < text.size();) {
     json::CodePoint c = json::decode_utf8(text, i);
     i += c.length;
-    switch (c.value) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\t':
-        out += '\t';
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case 0x1b:
-        out += "\\e";
-        break;
-      default:
-        if (c.value < 0x20 || (c.value >= 0x7f && c.value < 0xa0)) {
-          char hex[8];
-          std::snprintf(hex, sizeof hex, "\\x%02X", static_cast<unsigned>(c.value));
-          out += hex;
-        } else {
-          json::append_utf8(out, c.value);
-        }
-    }
+    if (needs_escape(c.value)) out += json::yaml_escape(c.value);
+    else json::append_utf8(out, c.value);
   }
 }
 

@@ -11,6 +11,8 @@
 #include "kubectl/output/typed_order.h"
 #include "lib/json/go_format.h"
 #include "lib/json/json_text.h"
+#include "lib/json/testing/random_json.h"
+#include "lib/json/yaml.h"
 
 using namespace skerry;
 using namespace skerry::output;
@@ -167,6 +169,18 @@ TEST_CASE("printers: KYAML") {
   "y": {},
 }
 )");
+}
+
+TEST_CASE("printers: KYAML reads back as the same value") {
+  CHECK(dump_kyaml(Json("a\u2028 b\u2029\u00a0")) == "---\n\"a\\L b\\P\\_\"\n");
+  test_support::for_each_seed(2000, [](Random& random) {
+    const Json value = test_support::random_json_object(random, 3);
+    const std::string text = dump_kyaml(value);
+    CAPTURE(text);
+    const auto read = json::parse_yaml(text);
+    REQUIRE(read);
+    REQUIRE(*read == value);
+  });
 }
 
 TEST_CASE("text: JSON, ages and Go's formats") {

@@ -388,42 +388,7 @@ class Emitter {
     unsigned v = w == 1 ? c : w == 2 ? c & 0x1f : w == 3 ? c & 0xf : c & 7;
     for (size_t k = 1; k < w; ++k) v = v << 6 | (byte(s, i + k) & 0x3f);
     i += w;
-    put('\\');
-    switch (v) {
-      case 0:
-        return put('0');
-      case 7:
-        return put('a');
-      case 8:
-        return put('b');
-      case 9:
-        return put('t');
-      case 10:
-        return put('n');
-      case 11:
-        return put('v');
-      case 12:
-        return put('f');
-      case 13:
-        return put('r');
-      case 0x1b:
-        return put('e');
-      case '"':
-        return put('"');
-      case '\\':
-        return put('\\');
-      case 0x85:
-        return put('N');
-      case 0xa0:
-        return put('_');
-      case 0x2028:
-        return put('L');
-      case 0x2029:
-        return put('P');
-    }
-    int digits = v <= 0xff ? 2 : v <= 0xffff ? 4 : 8;
-    put(digits == 2 ? 'x' : digits == 4 ? 'u' : 'U');
-    for (int k = digits - 1; k >= 0; --k) put("0123456789ABCDEF"[v >> (4 * k) & 15]);
+    for (const char escaped : yaml_escape(v)) put(escaped);
   }
 
   void write_literal(std::string_view s) {

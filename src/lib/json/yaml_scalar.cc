@@ -155,4 +155,16 @@ bool plain_reads_as_text(std::string_view s) {
   return !is_infinite(s) && !is_timestamp(s) && !is_base60(s);
 }
 
+std::string yaml_escape(char32_t c) {
+  static constexpr std::pair<char32_t, char> kNamed[] = {
+      {0, '0'},    {7, 'a'},   {8, 'b'},     {9, 't'},    {10, 'n'},   {11, 'v'},     {12, 'f'},    {13, 'r'},
+      {0x1b, 'e'}, {'"', '"'}, {'\\', '\\'}, {0x85, 'N'}, {0xa0, '_'}, {0x2028, 'L'}, {0x2029, 'P'}};
+  for (const auto& [character, name] : kNamed)
+    if (c == character) return {'\\', name};
+  const int digits = c <= 0xff ? 2 : c <= 0xffff ? 4 : 8;
+  std::string out = digits == 2 ? "\\x" : digits == 4 ? "\\u" : "\\U";
+  for (int k = digits - 1; k >= 0; --k) out += "0123456789ABCDEF"[c >> (4 * k) & 15];
+  return out;
+}
+
 }  // namespace skerry::json
