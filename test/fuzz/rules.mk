@@ -11,9 +11,12 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS (default 5), FUZZ_JOBS at once; F
 FUZZ_SOURCES := $(filter src/%_fuzz.cc,$(FILES))
 fuzz_inputs = $(call objects,$1) $(call libs,$(call fuzz_modules,$1)) $(call http_libs,$(call fuzz_modules,$1))
 
+FUZZ_WITHOUT_SEEDS = $(strip $(foreach f,$(FUZZ_SOURCES),$(if $(wildcard test/fuzz/$(call fuzz_target,$f)/*),,$(call fuzz_target,$f))))
+
 # CI has no sanitized libraries, so it links with the ones that it has. The result cannot run.
 .PHONY: fuzz-changed
 fuzz-changed: ## what CI runs: compile and link the fuzz targets that have changed, or whose headers have
+	@[ -z '$(FUZZ_WITHOUT_SEEDS)' ] || { echo 'These fuzz targets have no seeds in test/fuzz/: $(FUZZ_WITHOUT_SEEDS)' >&2; exit 1; }
 	@sources=$$($(PYTHON) test/lint/files.py fuzz); $(MAKE) skerry $$(for source in $$sources; do echo $(OBJ)/$$source.linked; done)
 define fuzz_link_rules
 $(OBJ)/$1.linked: $(call fuzz_inputs,$1)
