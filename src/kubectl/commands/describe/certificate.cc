@@ -42,7 +42,8 @@ Status describe_certificate_request(const Subject& subject, Writer& w) {
   w.field(0, "Requesting User", json::str(spec, "username"));
   if (std::string signer = json::str(spec, "signerName"); !signer.empty()) w.field(0, "Signer", signer);
   if (has(spec, "expirationSeconds"))
-    w.field(0, "Requested Duration", api::human_duration(seconds(json::integer(spec, "expirationSeconds"))));
+    w.field(0, "Requested Duration",
+            api::human_duration(seconds(static_cast<int32_t>(json::integer(spec, "expirationSeconds")))));
   w.field(0, "Status", state_text(subject.status()));
   w.line(0, "Subject:");
   w.line(0, "\tCommon Name:\t", asks.common_name);
