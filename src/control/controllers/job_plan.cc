@@ -226,7 +226,8 @@ void JobPlan::judge() {
     return;
   }
   if (const auto deadline = optional_integer(spec_, "activeDeadlineSeconds"); deadline && !suspended_) {
-    const auto left = std::chrono::ceil<milliseconds>(*view_.started + seconds(*deadline) - view_.now);
+    const seconds allowed(std::min<int64_t>(*deadline, INT32_MAX));  // more would overflow the clock's nanoseconds
+    const auto left = std::chrono::ceil<milliseconds>(*view_.started + allowed - view_.now);
     if (left.count() <= 0) {
       outcome_ = {false, "DeadlineExceeded", "Job was active longer than specified deadline"};
       return;

@@ -134,6 +134,16 @@ TEST_CASE("job: when it has failed") {
   CHECK(late.end()->reason == "DeadlineExceeded");
 }
 
+TEST_CASE("job: a deadline of centuries has not passed") {
+  for (const int64_t deadline : {int64_t{9'999'999'999}, int64_t{INT64_MAX}}) {
+    Json long_job = job("{}");
+    long_job["spec"]["activeDeadlineSeconds"] = deadline;
+    JobPlan running({.job = long_job, .pods = {}, .started = kNoon, .now = kNoon, .now_text = kNow});
+    CHECK(planned(running) == "+1");
+    CHECK(running.look_again() > std::chrono::years(60));
+  }
+}
+
 TEST_CASE("job: a policy says what a failure means") {
   const Json policy = job(R"({"backoffLimit":0,"podReplacementPolicy":"Failed","podFailurePolicy":{"rules":[
       {"action":"Ignore","onPodConditions":[{"type":"DisruptionTarget","status":"True"}]},
