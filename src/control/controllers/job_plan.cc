@@ -6,6 +6,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/pod_view.h"
 #include "lib/base/backoff.h"
+#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -226,8 +227,7 @@ void JobPlan::judge() {
     return;
   }
   if (const auto deadline = optional_integer(spec_, "activeDeadlineSeconds"); deadline && !suspended_) {
-    const seconds allowed(std::min<int64_t>(*deadline, INT32_MAX));  // more would overflow the clock's nanoseconds
-    const auto left = std::chrono::ceil<milliseconds>(*view_.started + allowed - view_.now);
+    const auto left = std::chrono::ceil<milliseconds>(*view_.started + limited_seconds(*deadline) - view_.now);
     if (left.count() <= 0) {
       outcome_ = {false, "DeadlineExceeded", "Job was active longer than specified deadline"};
       return;

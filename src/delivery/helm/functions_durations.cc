@@ -18,7 +18,7 @@ std::optional<int64_t> nanos_in(const Value& value) {
   if (value.type() != nullptr && value.type()->name == kDurationName) return to_whole(value);
   std::optional<double> count;
   if (value.is_string()) {
-    if (const auto parsed = parse_duration(trim(value.string()))) return parsed->count();
+    if (const auto parsed = parse_exact_duration(trim(value.string()))) return parsed->count();
     count = output::go_template::parse_go_float(trim(value.string()));
   } else if (value.kind() == Value::Kind::kInt || value.kind() == Value::Kind::kFloat) {
     count = to_real(value);

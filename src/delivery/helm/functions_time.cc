@@ -154,12 +154,12 @@ Result<Value> parsed_date(const Call& c) {
 }
 
 Result<Value> moved_date(const Call& c) {
-  const int64_t nanos = TRY(parse_duration(c.text(0))).count();
+  const int64_t nanos = TRY(parse_exact_duration(c.text(0))).count();
   return later_by(c, c[1], nanos);
 }
 
 std::string rough_duration(const Call& c) {
-  const int64_t nanos = c[0].is_string()                    ? parse_duration(c.text(0)).value_or(0).count()
+  const int64_t nanos = c[0].is_string()                    ? parse_exact_duration(c.text(0)).value_or(0).count()
                         : c[0].inner_type_name() == "int64" ? c.number(0)
                                                             : 0;
   const int64_t count = std::abs(c[0].type() == &kTimeType ? seconds_between(c, c[0], {}) : nanos / kBillion);

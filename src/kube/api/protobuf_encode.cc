@@ -141,7 +141,7 @@ class MessageEncoder {
         return put_time(value, schema.kind == ValueKind::kMicroTime);
       case ValueKind::kDuration:
         return wire::put_int(out_, 1,
-                             parse_duration(value.string(buffer_)).value_or(std::chrono::nanoseconds(0)).count());
+                             parse_exact_duration(value.string(buffer_)).value_or(std::chrono::nanoseconds(0)).count());
       case ValueKind::kRaw:
       case ValueKind::kFields:
         return put_raw(value);

@@ -345,10 +345,8 @@ Result<std::chrono::milliseconds> parse_timeout(std::string_view text) {
       "Invalid timeout value. Timeout must be a single integer in seconds, or an integer followed by a corresponding "
       "time unit "
       "(e.g. 1s | 2m | 3h)");
-  constexpr double kLongest = 9.2e12;  // ms; Go's durations end there
   if (text.empty()) return milliseconds(0);
-  if (auto seconds = parse_int(text); seconds && *seconds >= 0)
-    return milliseconds(static_cast<int64_t>(std::min(*seconds * 1e3, kLongest)));
+  if (auto seconds = parse_int(text); seconds && *seconds >= 0) return milliseconds(limited_seconds(*seconds));
   const auto duration = parse_duration(text);
   if (!duration || duration->count() < 0) return wrong;
   return std::chrono::ceil<milliseconds>(*duration);

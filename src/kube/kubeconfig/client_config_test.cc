@@ -94,6 +94,7 @@ TEST_CASE("client config: flags go on top") {
   CHECK(rest->impersonation.uid == "7");
   CHECK(rest->impersonation.extra["k"] == std::vector<std::string>{"v", "w"});
   CHECK(rest->timeout == milliseconds(60000));
+  CHECK(f.rest({.request_timeout = "9999999999"})->timeout == std::chrono::hours(1'000'000));
   rest = f.rest({.server = "https://other/"});
   REQUIRE(rest);
   CHECK(rest->server == "https://other");

@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint64_t kSecond = 1'000'000'000, kMinute = 60 * kSecond, kHour = 60 * kMinute;
 constexpr uint64_t kMost = uint64_t{1} << 63;  // of a negative one; a positive one ends just before
+constexpr std::chrono::hours kDurationLimit(1'000'000);
 
 struct Unit {
   std::string_view name;
@@ -83,7 +84,7 @@ std::string format_duration(std::chrono::nanoseconds duration) {
   return sign + hours + minutes + in_units(n % kMinute, kSecond) + "s";
 }
 
-Result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
+Result<std::chrono::nanoseconds> parse_exact_duration(std::string_view text) {
   const auto bad = [&](const std::string& what) {
     return Error(Reason::kBadRequest, "time: " + what + "duration " + quoted_bytes(text));
   };
@@ -110,6 +111,14 @@ Result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
   if (negative) return std::chrono::nanoseconds(static_cast<int64_t>(-sum));
   if (sum == kMost) return bad("invalid ");
   return std::chrono::nanoseconds(static_cast<int64_t>(sum));
+}
+
+Result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
+  return std::clamp<std::chrono::nanoseconds>(TRY(parse_exact_duration(text)), -kDurationLimit, kDurationLimit);
+}
+
+std::chrono::seconds limited_seconds(int64_t count) {
+  return std::clamp<std::chrono::seconds>(std::chrono::seconds(count), -kDurationLimit, kDurationLimit);
 }
 
 }  // namespace skerry

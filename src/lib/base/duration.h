@@ -13,6 +13,12 @@ namespace skerry {
 std::string format_duration(std::chrono::nanoseconds duration);
 
 // time.ParseDuration(), of which an error has the words: `time: missing unit in duration "5"`. BadRequest.
+Result<std::chrono::nanoseconds> parse_exact_duration(std::string_view text);
+
+// The same, limited to 1,000,000h (114 years) in either direction, so that the result can be added to a clock's time.
 Result<std::chrono::nanoseconds> parse_duration(std::string_view text);
+
+// A number of seconds that a user gave, with that same limit.
+std::chrono::seconds limited_seconds(int64_t count);
 
 }  // namespace skerry

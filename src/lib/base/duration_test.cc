@@ -30,7 +30,7 @@ TEST_CASE("duration: what Go prints, it reads as the same") {
   for (auto& c : cases) {
     CAPTURE(c.text);
     CHECK(format_duration(std::chrono::nanoseconds(c.nanoseconds)) == c.text);
-    const auto read = parse_duration(c.text);
+    const auto read = parse_exact_duration(c.text);
     REQUIRE(read);
     CHECK(read->count() == c.nanoseconds);
   }
@@ -56,7 +56,7 @@ TEST_CASE("duration: other forms that Go reads") {
   };
   for (auto& c : cases) {
     CAPTURE(c.text);
-    const auto read = parse_duration(c.text);
+    const auto read = parse_exact_duration(c.text);
     REQUIRE(read);
     CHECK(read->count() == c.nanoseconds);
   }
@@ -83,8 +83,19 @@ TEST_CASE("duration: what is none, in Go's words") {
   };
   for (auto& c : cases) {
     CAPTURE(c.text);
-    const auto read = parse_duration(c.text);
+    const auto read = parse_exact_duration(c.text);
     REQUIRE_FALSE(read);
     CHECK(read.error().message == c.why);
   }
+}
+
+TEST_CASE("duration: one of centuries is limited, so that a deadline stays in the future") {
+  using std::chrono::hours;
+  CHECK(parse_duration("999999h").value() == hours(999'999));
+  CHECK(parse_duration("2562047h47m16.854775807s").value() == hours(1'000'000));
+  CHECK(parse_duration("-2562047h").value() == hours(-1'000'000));
+  CHECK(parse_duration("1x").error().message == R"(time: unknown unit "x" in duration "1x")");
+  CHECK(limited_seconds(30) == std::chrono::seconds(30));
+  CHECK(limited_seconds(INT64_MAX) == hours(1'000'000));
+  CHECK(limited_seconds(INT64_MIN) == hours(-1'000'000));
 }

@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (auto d = base64url_decode(text); d && base64url_decode(base64url_encode(*d)) != d) abort();
   if (auto d = url_decode(text); d && url_decode(url_encode(*d)) != d) abort();
   if (auto t = parse_rfc3339(text); t && parse_rfc3339(format_rfc3339(*t, 9)) != t) abort();
-  if (auto d = parse_duration(text); d && parse_duration(format_duration(*d)).value() != *d) abort();
+  if (auto d = parse_exact_duration(text); d && parse_exact_duration(format_duration(*d)).value() != *d) abort();
   if (auto r = IpRange::parse(text); r && IpRange::parse(r->str()).value() != *r) abort();
   for (const auto& zone : {TimeZone::from_rule(text), TimeZone::from_file(text)})
     if (zone) (void)zone->offset_at(WallTime(seconds(1'800'000'000)));

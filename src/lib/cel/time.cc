@@ -43,7 +43,7 @@ Value parse_timestamp(Evaluation& e, std::string_view text) {
 }
 
 Value parse_duration(Evaluation& e, std::string_view text) {
-  const auto duration = skerry::parse_duration(text);
+  const auto duration = parse_exact_duration(text);
   return duration ? Value::duration(duration->count())
                   : e.error("type conversion error from 'string' to 'google.protobuf.Duration'");
 }

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstring>
 #include <mutex>
 #include <utility>
@@ -81,7 +82,7 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
   set(CURLOPT_TCP_KEEPIDLE, static_cast<long>(options.keep_alive.count()));
   set(CURLOPT_TCP_KEEPINTVL, 20L);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
-  set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
+  set(CURLOPT_TIMEOUT_MS, static_cast<long>(std::min<int64_t>(request.timeout.count(), LONG_MAX)));
   set(CURLOPT_PATH_AS_IS, 1L);
   if (!options.unix_path.empty()) set(CURLOPT_UNIX_SOCKET_PATH, options.unix_path.c_str());
   if (request.stall_timeout.count() > 0) {

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <map>
 
+#include "lib/base/duration.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/base/url.h"
@@ -113,7 +114,7 @@ void run_pre_stop_hook(const Json& container, seconds time_left) {
 
 void stop_container(const Json& container, MonoTime pod_stop, MonoTime latest) {
   constexpr seconds kLeastGrace{2};
-  const seconds grace(
+  const seconds grace = limited_seconds(
       parse_int(json::str(container, {"annotations", "io.kubernetes.pod.terminationGracePeriod"})).value_or(30));
   const MonoTime deadline = std::min(pod_stop + grace, latest);
   const auto time_left = [&] {

@@ -32,6 +32,7 @@ while join(short, "short-%d" % time.time_ns()) != 401 and time.time() < end:
 check(time.time() < end, "one of a second ends")
 code, longer, _ = token("create", "--ttl", "0")
 check(join(longer, "n3") == 200 and token("delete", longer)[0] == 0 and join(longer, "n4") == 401, "a deleted one ends")
+check(join(token("create", "--ttl", "2562047h")[1], "n5") == 200, "one with the longest duration that Go can write has not expired")
 check(token("create", "--ttl", "soon")[0] != 0 and token("delete", "nobody")[0] != 0, "what makes no sense is an error")
 for path in ("token", "node-token"):
     check(os.stat(s.dir + "/data/server/" + path).st_mode & 0o077 == 0, "only root reads server/" + path)

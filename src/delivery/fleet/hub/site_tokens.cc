@@ -18,8 +18,6 @@ Result<SiteToken> requested_site_token(const Json& request, WallTime now) {
   const auto lifetime = TRY(parse_duration(json::str(request, "ttl", "24h")));
   const int64_t uses = json::integer(request, "uses", 1);
   if (lifetime.count() < 0 || uses < 0) return Error(Reason::kBadRequest, "--ttl and --uses cannot be negative");
-  if (lifetime > WallTime::max() - now)
-    return Error(Reason::kBadRequest, "--ttl is too long. Use 0 for a token that never expires");
   SiteToken token{.site = site};
   token.labels = json::object_or_empty(json::find(request, "labels"));
   for (const auto& label : token.labels.items())

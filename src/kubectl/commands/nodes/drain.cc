@@ -311,7 +311,7 @@ class Drain {
   bool skip_waiting(const Json& pod) const {
     int64_t seconds = f_.number("skip-wait-for-delete-timeout");
     auto since = parse_rfc3339(json::str(pod, {"metadata", "deletionTimestamp"}));
-    return seconds > 0 && since && SystemClock().now() - *since > std::chrono::seconds(seconds);
+    return seconds > 0 && since && SystemClock().now() - *since > limited_seconds(seconds);
   }
 
   // Looks once. True: it is gone, or nobody waits for it any more.

@@ -54,3 +54,31 @@ spec:
   wait_for("both to serve again", [&] { return budget("currentHealthy") == "2"; });
   c.must({"delete", "deployment,pdb", "guarded"});
 }
+
+TEST_CASE("kubectl drain skips a terminating pod only after --skip-wait-for-delete-timeout") {
+  if (!can_run_nodes()) return;
+  Cluster& c = shared_cluster();
+  c.apply(R"(apiVersion: v1
+kind: Pod
+metadata: {name: lingering, labels: {app: lingering}, finalizers: [example.test/hold]}
+spec:
+  terminationGracePeriodSeconds: 0
+  containers:
+  - {name: c, image: "skerry.local/busybox:1", imagePullPolicy: IfNotPresent, command: [sleep, "1000000"]}
+)");
+  wait_for("the pod to run", [&] { return c.jsonpath("pod/lingering", "{.status.phase}") == "Running"; });
+  const std::string node = c.jsonpath("pod/lingering", "{.spec.nodeName}");
+  const auto drain = [&](const std::string& skip_after, const std::string& timeout) {
+    return c.kubectl({"drain", node, "--force", "--pod-selector=app=lingering", "--timeout=" + timeout,
+                      "--skip-wait-for-delete-timeout=" + skip_after});
+  };
+
+  const Output waited = drain("9999999999", "2s");
+  CHECK_MESSAGE(waited.code != 0, waited.out);
+  CHECK(waited.out.find("skipping") == std::string::npos);
+  const Output skipped = drain("1", "2562047h");
+  CHECK_MESSAGE(skipped.code == 0, skipped.err);
+
+  c.must({"patch", "pod", "lingering", "--type=merge", "-p", R"({"metadata": {"finalizers": null}})"});
+  c.must({"uncordon", node});
+}

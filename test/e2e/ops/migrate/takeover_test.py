@@ -60,8 +60,9 @@ def create_user_objects():
     mounts = [{"name": "runs", "mountPath": "/runs"}]
     site.create(make("v1", "Pod", "done", spec={**once, "containers": [busybox("main", "echo ran >>/runs/done", volumeMounts=mounts)]}))
     require("a pod completes", lambda: site.get("pod", "done")["status"]["phase"] == "Succeeded", 120)
-    return chart, make("v1", "Pod", "busy", spec={**once, "containers": [
-        busybox("main", "echo ran >>/runs/busy; trap exit TERM; sleep 100000 & wait", volumeMounts=mounts)]})
+    script = "trap 'sleep 4; touch /runs/flushed; exit 1' TERM; echo ran >>/runs/busy; sleep 100000 & wait"
+    return chart, make("v1", "Pod", "busy", spec={**once, "terminationGracePeriodSeconds": 9_999_999_999,
+                                                  "containers": [busybox("main", script, volumeMounts=mounts)]})
 
 
 chart, busy = create_user_objects()
@@ -117,6 +118,7 @@ check(shop.journal()[lines:] == ["hook", "stop", "sidecar", "start"], f"a pod ha
 ran = [server.path("/srv/runs/" + name).read_text() for name in ("done", "busy")]
 check(ran == ["ran\n"] * 2, f"no pod that must run once has run again: {ran}")
 check(site.get("pod", "busy")["status"]["phase"] == "Failed", "the interrupted one has failed")
+check(server.path("/srv/runs/flushed").exists(), "its grace period of centuries has given it time to stop")
 check(site.kubectl("get", "pods,deployments,daemonsets,jobs", "-n", "kube-system", "-o", "name") == "", "k3s's own workloads are gone")
 check("10.43.0.1" in site.kubectl("exec", "deploy/journal", "-c", "main", "--", "nslookup", "-type=a", "kubernetes.default.svc.cluster.local"), "DNS works")
 check(poll(lambda: site.get("configmap", "from-file")), "the user's manifest is applied")
