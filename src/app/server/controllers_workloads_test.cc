@@ -201,6 +201,20 @@ TEST_CASE("controllers: a StatefulSet's pods keep their names, come in order, an
   CHECK(names() == "db-0 ");
   CHECK(c.list(api::kPersistentVolumeClaims).size() == 3);
   CHECK(c.eventually([&] { return events_of(c, "db", "SuccessfulCreate") > 0; }));
+
+  const auto set_history_limit = [&](int limit) {
+    REQUIRE(c.client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge,
+                            {{"spec", {{"revisionHistoryLimit", limit}}}}));
+  };
+  set_history_limit(-1);
+  set_image("best");
+  REQUIRE(c.settles(done(1)));
+  CHECK(c.list(api::kControllerRevisions).size() == 4);
+  set_history_limit(1);
+  set_image("broken");
+  REQUIRE(
+      c.settles([&] { return json::str(c.get(api::kPods, "db-0")["spec"]["containers"][0], "image") == "broken"; }));
+  CHECK(c.eventually([&] { return c.list(api::kControllerRevisions).size() == 3; }));  // two are in use
 }
 
 }  // namespace skerry::app::test

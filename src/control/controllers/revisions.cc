@@ -109,7 +109,8 @@ Result<History> keep_history(client::Client& client, const Claimant& owner,
 
 Status trim_revisions(client::Client& client, const Json& object, const History& history,
                       const std::set<std::string>& in_use) {
-  const auto limit = std::max<int64_t>(0, json::integer(object, {"spec", "revisionHistoryLimit"}, 10));
+  const int64_t limit = json::integer(object, {"spec", "revisionHistoryLimit"}, 10);
+  if (limit < 0) return {};  // A StatefulSet then keeps all.
   for (auto& name : beyond_limit(history.old, static_cast<size_t>(limit), in_use))
     TRY(ignore_not_found(client.remove(api::kControllerRevisions, json::str(object, {"metadata", "namespace"}), name)));
   return {};

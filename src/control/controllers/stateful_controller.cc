@@ -98,7 +98,10 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
   TRY(write_status(client(), api::kStatefulSets, set, std::move(status),
                    {"replicas", "availableReplicas", "collisionCount"}));
   if (!done) return done.error();
-  TRY(trim_revisions(client(), set, history, in_use));
+  // Unlike a DaemonSet, it does not count the revisions in use towards the limit.
+  History unused = history;
+  std::erase_if(unused.old, [&](const Revision& r) { return in_use.contains(r.name) || in_use.contains(r.hash); });
+  TRY(trim_revisions(client(), set, unused, in_use));
   return Outcome{seconds(next_s)};
 }
 
