@@ -38,7 +38,7 @@ Result<std::unique_ptr<audit::Outlet>> log_outlet(const Options& options, const 
   audit::LogFileOptions file;
   file.path = options.text(kLogPath);
   file.max_bytes = options.number("audit-log-maxsize") << 20;
-  file.max_backups = static_cast<size_t>(options.number("audit-log-maxbackup"));
+  file.max_backups = options.count("audit-log-maxbackup");
   file.max_age = std::chrono::days(options.number("audit-log-maxage"));
   auto opened = audit::LogFile::open(file, clock);
   if (!opened) return bad(kLogPath, opened.error().message);

@@ -309,6 +309,10 @@ bool Options::flag(std::string_view name) const { return parse_switch(text(name)
 
 int64_t Options::number(std::string_view name) const { return parse_int(text(name)).value_or(0); }
 
+size_t Options::count(std::string_view name) const {
+  return static_cast<size_t>(std::clamp<int64_t>(number(name), 0, INT32_MAX));
+}
+
 std::chrono::milliseconds Options::duration(std::string_view name) const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
       parse_duration(text(name)).value_or(std::chrono::nanoseconds(0)));

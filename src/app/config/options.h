@@ -76,6 +76,7 @@ class Options {
   std::string text(std::string_view name) const;
   bool flag(std::string_view name) const;
   int64_t number(std::string_view name) const;
+  size_t count(std::string_view name) const;  // At most INT32_MAX, so that it does not wrap on 32-bit ARM.
   std::chrono::milliseconds duration(std::string_view name) const;  // of one that takes "DURATION"
   std::vector<std::string> list(std::string_view name) const;
   bool given(std::string_view name) const;                                 // by any source but the default

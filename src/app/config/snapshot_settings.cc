@@ -59,11 +59,10 @@ Result<backup::SnapshotSettings> snapshot_settings(const Options& options) {
     settings.schedule = *schedule;
     settings.zone = TimeZone::from_file(os::read_file("/etc/localtime", 1 << 20).value_or("")).value_or(TimeZone());
   }
-  if (!options.flag("disable-snapshots"))
-    settings.here.count = static_cast<size_t>(options.number("snapshot-retention"));
+  if (!options.flag("disable-snapshots")) settings.here.count = options.count("snapshot-retention");
   settings.here.age = std::chrono::days(std::min<int64_t>(options.number("snapshot-max-age"), 36'500));
   settings.in_bucket = settings.here;
-  if (const int64_t count = options.number("s3-retention")) settings.in_bucket.count = static_cast<size_t>(count);
+  if (const size_t count = options.count("s3-retention")) settings.in_bucket.count = count;
   return settings;
 }
 

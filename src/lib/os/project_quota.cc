@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "lib/os/fd.h"
@@ -63,8 +64,9 @@ Status limit_project(const std::string& directory, int64_t bytes) {
   uint32_t project = 0;
   if (::fgetxattr(fd.get(), kProjectAttribute, &project, sizeof project) != sizeof project)
     return Error(Reason::kNotFound, directory + " is no project");
+  constexpr uint64_t kLargestQuota = uint64_t{1} << 62;  // The kernel refuses 8Ei.
   if_dqblk quota{};
-  quota.dqb_bhardlimit = (static_cast<uint64_t>(bytes) + QIF_DQBLKSIZE - 1) / QIF_DQBLKSIZE;
+  quota.dqb_bhardlimit = (std::min(static_cast<uint64_t>(bytes), kLargestQuota) + QIF_DQBLKSIZE - 1) / QIF_DQBLKSIZE;
   quota.dqb_ihardlimit = quota.dqb_bhardlimit / 4;  // empty files take no blocks, but everybody's inodes
   quota.dqb_valid = QIF_LIMITS;
   return quota_call(fd, Q_SETQUOTA, project, &quota) ? Status() : errno_error("the quota of " + directory, errno);
