@@ -260,10 +260,11 @@ Result<std::vector<std::string>> list_directory(const std::string& path) {
   DirCloser dir{opendir(path.c_str())};
   if (!dir.dir) return path_error("open directory", path, errno);
   std::vector<std::string> names;
-  while (dirent* entry = readdir(dir.dir)) {
+  while (dirent* entry = (errno = 0, readdir(dir.dir))) {
     std::string_view name = entry->d_name;
     if (name != "." && name != "..") names.emplace_back(name);
   }
+  if (errno != 0) return errno_error("read directory " + path, errno);
   std::sort(names.begin(), names.end());
   return names;
 }

@@ -10,6 +10,9 @@
 
 #include <filesystem>
 
+#include "lib/base/testing/unreadable.h"
+#include "lib/os/each_name.h"
+#include "lib/os/if_present.h"
 #include "lib/os/mounts.h"
 #include "lib/os/passwd.h"
 #include "lib/os/process.h"
@@ -37,6 +40,34 @@ TEST_CASE("files: written atomically, read with a bound") {
   CHECK(os::read_file(file, 2).error().is(Reason::kRequestEntityTooLarge));
   CHECK(os::read_file(s.path + "/none").error().is(Reason::kNotFound));
   CHECK_FALSE(os::write_file_atomic(s.path + "/none/f", "x"));
+}
+
+TEST_CASE("files: only what does not exist is absent") {
+  Scratch s;
+  REQUIRE(os::make_dirs(s.path + "/d"));
+  for (const std::string& absent : {s.path + "/none/f", s.path + "/" + std::string(300, 'x')}) {
+    CHECK_FALSE(os::is_present(absent).value());
+    CHECK(os::read_if_present(absent).value().empty());
+    CHECK(os::list_if_present(absent).value().empty());
+  }
+  const test_support::Unreadable fault(s.path + "/d");
+  CHECK_FALSE(os::is_present(s.path + "/d/f").has_value());
+  CHECK_FALSE(os::read_if_present(s.path + "/d/f"));
+  CHECK_FALSE(os::list_if_present(s.path + "/d"));
+}
+
+TEST_CASE("files: an error in the middle of a directory is not its end") {
+  Scratch s;
+  REQUIRE(os::write_file_atomic(s.path + "/f", "x"));
+  const os::Fd file(open((s.path + "/f").c_str(), O_RDONLY | O_CLOEXEC));
+  const auto spoil_descriptor = [&](const std::string&) {
+    const std::vector<std::string> descriptors = os::list_directory("/proc/self/fd").value();
+    for (const std::string& fd : descriptors)
+      if (std::error_code ec; std::filesystem::equivalent("/proc/self/fd/" + fd, s.path, ec))
+        REQUIRE(dup2(file.get(), std::stoi(fd)) >= 0);
+    return Status();
+  };
+  CHECK_FALSE(os::for_each_name(s.path, spoil_descriptor));
 }
 
 TEST_CASE("files: removal follows no link") {

@@ -41,7 +41,10 @@ Result<Tree> from_folder(const std::string& folder, bool (*wanted)(std::string_v
       struct stat status;
       if (lstat(whole.c_str(), &status) != 0) return internal_error(errno_error("stat " + whole, errno).message);
       const bool is_link = S_ISLNK(status.st_mode);
-      if (is_link && stat(whole.c_str(), &status) != 0) continue;
+      if (is_link && stat(whole.c_str(), &status) != 0) {
+        if (errno == EIO || errno == ENOMEM || errno == ESTALE) return errno_error("stat " + whole, errno);
+        continue;  // It leads nowhere.
+      }
       if (wanted && !wanted(name, S_ISDIR(status.st_mode))) continue;
       if (S_ISDIR(status.st_mode)) {
         TRY(builder.count(path));

@@ -165,10 +165,11 @@ Status TarSource::add(const std::string& path, const std::string& name, int dept
   std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir(path.c_str()), ::closedir);
   if (!folder) return file_error("open", path);
   std::vector<std::string> names;
-  while (dirent* item = ::readdir(folder.get())) {
+  while (dirent* item = (errno = 0, ::readdir(folder.get()))) {
     std::string child = item->d_name;
     if (child != "." && child != "..") names.push_back(std::move(child));
   }
+  if (errno != 0) return file_error("read", path);
   folder.reset();
   std::sort(names.begin(), names.end());
   if (names.empty()) {

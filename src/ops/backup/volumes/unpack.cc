@@ -131,9 +131,10 @@ class Unpacker {
 Result<int> unpack_volume(archive::Source tar, int root, const UnpackRules& rules) {
   const std::unique_ptr<DIR, int (*)(DIR*)> list(::fdopendir(::openat(root, ".", kFolderFlags)), ::closedir);
   if (!list) return errno_error("open the volume", errno);
-  while (const dirent* entry = ::readdir(list.get()))
+  while (const dirent* entry = (errno = 0, ::readdir(list.get())))
     if (const std::string_view name = entry->d_name; name != "." && name != "..")
       return Error(Reason::kConflict, "its volume is not empty, and nothing is overwritten");
+  if (errno != 0) return errno_error("read the volume", errno);
   return Unpacker(std::move(tar), root, rules).run();
 }
 
