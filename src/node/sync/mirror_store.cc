@@ -141,19 +141,28 @@ MirrorStore::~MirrorStore() {
   flush();
 }
 
+// Whether there is another row.
+bool MirrorStore::step(Result<store::Statement>& select) {
+  constexpr uint64_t kErrorsPerMessage = 1000;
+  const Result<bool> has_row = select ? select->step() : select.error();
+  if (has_row) return *has_row;
+  if (read_errors_++ % kErrorsPerMessage == 0)
+    LOG_ERROR("mirror", "cannot read " << path_ << ": " << has_row.error().message);
+  return false;
+}
+
 std::vector<std::string> MirrorStore::tables() {
   flush();
   std::vector<std::string> found;
   const MutexLock d(db_mutex_);
   auto next =
       store::Statement::prepare(*db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
-  std::string last;
-  while (next && next->bind(1, last).step().value_or(false)) {
+  for (std::string last;; last = found.back()) {
+    if (next) next->bind(1, last);
+    if (!step(next)) return found;
     found.emplace_back(next->blob(0));
     next->reset();
-    last = found.back();
   }
-  return found;
 }
 
 void MirrorStore::for_each(const std::string& table, const std::function<void(const std::string&, std::string)>& f,
@@ -163,9 +172,8 @@ void MirrorStore::for_each(const std::string& table, const std::function<void(co
   {
     const MutexLock d(db_mutex_);
     auto select = store::Statement::prepare(*db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
-    if (!select) return;
-    select->bind(1, table).bind(2, prefix);
-    while (select->step().value_or(false) && select->blob(0).starts_with(prefix)) keys.emplace_back(select->blob(0));
+    if (select) select->bind(1, table).bind(2, prefix);
+    while (step(select) && select->blob(0).starts_with(prefix)) keys.emplace_back(select->blob(0));
   }
   for (auto& key : keys)
     if (auto value = get(table, key)) f(key, **value);
@@ -180,7 +188,8 @@ std::optional<Bytes> MirrorStore::get(const std::string& table, const std::strin
   const MutexLock d(db_mutex_);
   auto select = store::Statement::prepare(
       *db_, "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
-  if (!select || !select->bind(1, table).bind(2, key).step().value_or(false)) return std::nullopt;
+  if (select) select->bind(1, table).bind(2, key);
+  if (!step(select)) return std::nullopt;
   MirrorRow row{table, key, std::string(select->blob(0))};
   if (const auto sum = select->integer_or_null(1); !sum || row.mend(*sum))
     if (auto value = os::decrypt_stored(path_, std::move(row.value))) return make_bytes(std::move(*value));

@@ -24,6 +24,7 @@
 
 namespace skerry::store {
 class Database;
+class Statement;
 }  // namespace skerry::store
 
 namespace skerry::agent {
@@ -51,6 +52,8 @@ class MirrorStore {
   void put(const std::string& table, const std::string& key, Bytes value, milliseconds within = kSoon);
   // Counts the writes with a delay of at most kSoon.
   uint64_t changes() const { return changes_; }
+  // Counts the reads that SQLite has failed. Their rows seem absent, so compare it before acting on an absence.
+  uint64_t read_errors() const { return read_errors_; }
 
   // Commits pending writes. This waits for the disk only if the write-ahead log needs a checkpoint.
   void flush() EXCLUDES_LOCK(db_mutex_, mutex_);
@@ -62,13 +65,14 @@ class MirrorStore {
  private:
   struct Link;
   MirrorStore(std::string path, store::Database db, Executor& executor);
+  bool step(Result<store::Statement>& select);
   bool commit() EXCLUDES_LOCK(db_mutex_, mutex_);
   void schedule_commit(milliseconds within) REQUIRES_LOCK(mutex_);
 
   const std::string path_;
   Executor& executor_;
   const std::shared_ptr<Link> link_;  // Timers reach the store through this, because they may outlive it.
-  std::atomic<uint64_t> changes_{0};
+  std::atomic<uint64_t> changes_{0}, read_errors_{0};
 
   Mutex db_mutex_;  // Taken before mutex_.
   // Never null, but closed if a corrupt file could not be reopened.

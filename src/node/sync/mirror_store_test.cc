@@ -7,6 +7,7 @@
 #include <fstream>
 #include <random>
 
+#include "lib/base/testing/temp_dir.h"
 #include "lib/os/files.h"
 #include "lib/sqlite/sqlite.h"
 
@@ -44,6 +45,23 @@ TEST_CASE("mirror store: of a damaged file what can be read is kept") {
   }
   executor.stop();
   std::filesystem::remove_all(folder);
+}
+
+TEST_CASE("mirror store: a read that fails is counted, and a missing row is not") {
+  const test_support::TempDir directory;
+  SystemClock clock;
+  Executor executor(1, clock);
+  {
+    const auto store = MirrorStore::open(directory / "mirror.db", executor).value();
+    CHECK_FALSE(store->get("note", "a"));
+    CHECK(store->read_errors() == 0);
+    REQUIRE(store::Database::open(directory / "mirror.db", SQLITE_OPEN_READWRITE)->run("DROP TABLE object"));
+    CHECK_FALSE(store->get("note", "a"));
+    store->for_each("note", [](const auto&, const auto&) {});
+    CHECK(store->tables().empty());
+    CHECK(store->read_errors() == 3);
+  }
+  executor.stop();
 }
 
 TEST_CASE("mirror store: whichever bit is flipped, nothing wrong is read; one in a name or a value loses nothing") {

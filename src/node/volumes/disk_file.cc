@@ -17,6 +17,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/thread.h"
+#include "lib/os/if_present.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
@@ -246,7 +247,7 @@ Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
 }
 
 bool has_disk_file(const std::string& path) {
-  return path.substr(path.rfind('/')).starts_with("/pvc-") && exists(disk_file_of(path));
+  return path.substr(path.rfind('/')).starts_with("/pvc-") && os::is_present(disk_file_of(path)).value_or(true);
 }
 
 Status remove_disk_file(const std::string& file) {

@@ -48,6 +48,6 @@ Status remove_disk_file(const std::string& file);
 
 // `path` is the clean, absolute path of a local-path volume. Its data may have outlived its PersistentVolume.
 inline std::string disk_file_of(const std::string& path) { return path + ".img"; }
-bool has_disk_file(const std::string& path);
+bool has_disk_file(const std::string& path);  // Also if that cannot be examined, so that no new volume replaces it.
 
 }  // namespace skerry::agent

@@ -61,8 +61,10 @@ std::vector<api::volume_generation::SavedVolume> swapped_volumes_of(const api::O
 Json changed_swap_annotations(const Json& node, const SwapRecords& records) {
   const std::string prefix(api::volume_generation::kSaved);
   Json changes = Json::object();
+  const auto listed = records.list();
+  if (!listed) return changes;
   for (const auto& shown : api::volume_generation::saved_on(node)) changes[prefix + shown.name] = nullptr;
-  for (const auto& saved : records.list()) {
+  for (const auto& saved : *listed) {
     const std::string key = prefix + saved.name, value = saved.text();
     if (json::str(node, {"metadata", "annotations", key}) == value) changes.erase(key);
     else changes[key] = value;

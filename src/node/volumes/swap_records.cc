@@ -5,7 +5,7 @@
 #include "kube/api/pod.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/os/files.h"
-#include "node/common/files.h"
+#include "lib/os/if_present.h"
 #include "node/volumes/directories.h"
 
 namespace skerry::agent {
@@ -34,8 +34,8 @@ std::string SwapRecords::file_of(const std::string& volume) const {
   return directory_ + volume + std::string(kSwapRecordSuffix);
 }
 
-std::optional<SavedVolume> SwapRecords::read(const std::string& volume) const {
-  return SavedVolume::parse(volume, os::read_file(file_of(volume)).value_or(std::string()));
+Result<std::optional<SavedVolume>> SwapRecords::read(const std::string& volume) const {
+  return SavedVolume::parse(volume, TRY(os::read_if_present(file_of(volume))));
 }
 
 Status SwapRecords::write(const SavedVolume& saved) const {
@@ -44,11 +44,11 @@ Status SwapRecords::write(const SavedVolume& saved) const {
   return os::sync_directory(directory_ + "..");
 }
 
-std::vector<SavedVolume> SwapRecords::list() const {
+Result<std::vector<SavedVolume>> SwapRecords::list() const {
   std::vector<SavedVolume> saved;
-  for (const std::string& name : list_directory(directory_))
+  for (const std::string& name : TRY(os::list_if_present(directory_)))
     if (name.ends_with(kSwapRecordSuffix))
-      if (const auto one = read(name.substr(0, name.size() - kSwapRecordSuffix.size()))) saved.push_back(*one);
+      if (const auto one = TRY(read(name.substr(0, name.size() - kSwapRecordSuffix.size())))) saved.push_back(*one);
   return saved;
 }
 
@@ -59,14 +59,14 @@ Status SwapRecords::save(const Json& volume) const {
   if (generation_of(volume) == 0 || is_released) return {};
   SavedVolume saved{swapped_name(volume), claim, generation_of(volume)};
   saved.proof = volume_generation::proof_for(volume, saved, node_name_);
-  const auto before = read(saved.name);
+  const auto before = TRY(read(saved.name));
   if (!before || !is_trusted_record(volume, *before)) return write(saved);
   return *before == saved || before->generation > saved.generation ? Status() : write(saved);
 }
 
 Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
                                     const std::function<bool(const std::string&)>& has_volume_of) const {
-  std::vector<SavedVolume> known = list();
+  std::vector<SavedVolume> known = TRY(list());
   const auto is_needed = [&](const SavedVolume& successor) {
     bool has_older = has_volume_of(successor.claim_uid);
     for (const SavedVolume& other : known) {
@@ -93,7 +93,7 @@ Status SwapRecords::save_successors(const std::vector<SavedVolume>& elsewhere,
 Status SwapRecords::admit(const Json& volume, const Json& claim) const {
   if (const Json& shown = api::find_condition(claim, volume_generation::kSuperseded); !shown.is_null())
     return Error(Reason::kGone, json::str(shown, "message"));
-  auto saved = list();
+  auto saved = TRY(list());
   std::erase_if(saved, [&](const SavedVolume& one) { return !is_trusted_record(volume, one); });
   if (const auto* newer = volume_generation::successor_of(volume, saved))
     return Error(Reason::kGone, "the newer volume " + newer->name + " has replaced it. Follow the claim's condition " +
@@ -103,7 +103,7 @@ Status SwapRecords::admit(const Json& volume, const Json& claim) const {
 }
 
 Status SwapRecords::check_owner(const Json& volume) const {
-  const auto saved = read(swapped_name(volume));
+  const auto saved = TRY(read(swapped_name(volume)));
   if (!saved || !is_trusted_record(volume, *saved) ||
       json::str(volume, {"spec", "claimRef", "name"}) != api::volume_data::staging_claim_name(saved->claim_uid))
     return {};
@@ -113,9 +113,13 @@ Status SwapRecords::check_owner(const Json& volume) const {
 }
 
 Status SwapRecords::check_deletion(const Json& volume) const {
+  const std::string file = file_of(swapped_name(volume));
+  if (!TRY(os::is_present(file))) return {};
   // A synchronous volume's record still orders the deletion after the volume has returned.
-  if (exists(file_of(swapped_name(volume))) && !api::local_path::is_to_be_deleted(volume))
-    return Error(Reason::kConflict, "the volume is retained");
+  if (!api::local_path::is_to_be_deleted(volume)) return Error(Reason::kConflict, "the volume is retained");
+  if (!TRY(read(swapped_name(volume))))
+    return Error(Reason::kConflict,
+                 file + " is damaged, and a claim may still need this volume. If none does, delete that file");
   return check_owner(volume);
 }
 

@@ -16,7 +16,7 @@ class SwapRecords {
  public:
   explicit SwapRecords(const AgentOptions& options);
 
-  std::vector<api::volume_generation::SavedVolume> list() const;
+  Result<std::vector<api::volume_generation::SavedVolume>> list() const;
   // Does nothing for a volume without a generation. Durable on return.
   Status save(const Json& volume) const;
   // Records the volumes of other nodes that have replaced one of this node, for as long as it has a volume of that
@@ -27,6 +27,7 @@ class SwapRecords {
   // Before a pod gets the volume. Gone if the datastore has forgotten a swap of it. Otherwise it saves the volume.
   Status admit(const Json& volume, const Json& claim) const;
   // Fails if the datastore is from the middle of a swap, and takes a claim's volume for a temporary one.
+  // It also fails if a damaged record may say so.
   Status check_deletion(const Json& volume) const;
   // After the volume's data was deleted.
   Status forget(const Json& volume) const;
@@ -34,7 +35,8 @@ class SwapRecords {
  private:
   Status check_owner(const Json& volume) const;
   std::string file_of(const std::string& volume) const;
-  std::optional<api::volume_generation::SavedVolume> read(const std::string& volume) const;
+  // Nothing if the record is absent or damaged.
+  Result<std::optional<api::volume_generation::SavedVolume>> read(const std::string& volume) const;
   Status write(const api::volume_generation::SavedVolume& saved) const;
 
   const std::string directory_, node_name_;

@@ -41,8 +41,11 @@ void VolumeFencing::kill_containers(const std::vector<std::string>& pod_uids) co
 
 Status VolumeFencing::check_superseded(const VolumeUse& use) const {
   Status admitted = SwapRecords(options_).admit(use.volume, use.claim);
-  if (admitted || !admitted.error().is(Reason::kGone)) return admitted;
-  if (volumes_.path_of(use.pod_uid, use.name)) volumes_.fence(use);
+  if (admitted) return {};
+  const bool is_mounted = volumes_.path_of(use.pod_uid, use.name).has_value();
+  // A running pod needs the caller's checks of its volume most when the disk fails.
+  if (!admitted.error().is(Reason::kGone)) return is_mounted ? Status() : admitted;
+  if (is_mounted) volumes_.fence(use);
   // At each attempt, because a container may have been starting, or may have outlived the agent.
   kill_containers({use.pod_uid});
   return admitted;

@@ -11,6 +11,7 @@
 #include "kube/auth/pod_references.h"
 #include "lib/base/log.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "node/pods/own/static_manifest.h"
 
 namespace skerry::agent {
@@ -55,7 +56,7 @@ void StaticPods::read_directory() {
   // Each time: it may be another directory by now.
   inotify_add_watch(changes_.get(), directory.c_str(), IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ONLYDIR);
   const auto listed = os::list_directory(directory);
-  if (!listed && os::exists(directory)) return;
+  if (!listed && os::is_present(directory).value_or(true)) return;
   const auto names = listed.value_or(std::vector<std::string>());
   std::erase_if(files_, [&](auto& file) { return !std::binary_search(names.begin(), names.end(), file.first); });
   for (auto& name : names)
