@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "lib/base/testing/unreadable.h"
 #include "lib/os/files.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/deed_history.h"
@@ -206,6 +207,21 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
     CHECK(is_kept_until_discarded(3));
     CHECK(commit(9, "") == "");
     CHECK(ask(a, "list", Json::object()) == "");
+  }
+  SUBCASE("what cannot be read is not taken for empty") {
+    const auto unreadable = [&](const std::string& name, const auto& action) {
+      const test_support::Unreadable fault(dir + "/kept/a/" + name);
+      return action();
+    };
+    const std::set<std::string> image = receipts;
+    CHECK(commit(6, id) == "");
+    CHECK(unreadable("chunks", [&] { return ask(a, "list", Json::object()); }) == "InternalError");
+    CHECK_FALSE(unreadable("chunks", [&] { return Shelf(dir + "/kept/a").link_chunks(dir + "/links"); }));
+    receipts = image;
+    CHECK(unreadable("head", [&] { return commit(7, ""); }) == "InternalError");
+    CHECK(commit(8, "") == "");
+    CHECK(unreadable("aside", [&] { return commit(9, ""); }) == "InternalError");
+    CHECK(is_kept_until_discarded(6));
   }
   SUBCASE("a smaller backup is not suspect") {
     REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, std::string(kLargestChunk, 'x')));

@@ -12,7 +12,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/os/file_version.h"
 #include "lib/os/files.h"
-#include "node/common/files.h"
+#include "lib/os/if_present.h"
 #include "node/sync/mirror_store.h"
 #include "node/volumes/copy_number.h"
 #include "node/volumes/data_marks.h"
@@ -27,22 +27,36 @@ constexpr const char* kLayersGroup = "/layers";  // other groups are namespaces
 constexpr const char* kUnreadableStamp = "unreadable";
 constexpr int kIntervalsToKeepSnapshot = 60;
 constexpr int kRestsLonger = 10;  // than pods were frozen, or a copy took to fail
+constexpr const char* kMirrorReadError = "mirror.db cannot be read";
 
-std::string file_row(const std::string& data_dir, const std::string& path) {
-  const auto text = os::read_file(data_dir + "/" + path, 16 << 20);
-  return text && is_estate_file(path) ? row_of(kFileRows, path, *text) : "";
-}
-
-// The manifests are needed to verify the signatures. Those of an artifact cannot be fetched again without its files.
-std::string signature_rows(const std::string& data_dir, const std::string& image_id) {
-  const std::string directory = kImageOriginFiles + image_id.substr(image_id.find(':') + 1) + "/";
-  std::string rows;
-  for (const std::string& name : os::list_directory(data_dir + "/" + directory).value_or(std::vector<std::string>()))
-    if (is_estate_file(directory + name)) rows += file_row(data_dir, directory + name);
-  return rows;
+Json note_of_part(const Json& part) {
+  Json note;
+  for (const char* field : {"id", "namespace", "claim", "bytes"}) note[field] = json::find(part, field);
+  return note;
 }
 
 }  // namespace
+
+Result<std::string> Inventory::read_file(const std::string& path) {
+  const std::string file = parts_.data_dir + "/" + path;
+  Result<std::string> text = os::read_file(file, 16 << 20);
+  if (!text && text.error().is(Reason::kInternalError) && !os::is_directory(file)) read_error_ = text.error().message;
+  return text;
+}
+
+std::string Inventory::file_row(const std::string& path) {
+  if (!is_estate_file(path)) return "";
+  const Result<std::string> text = read_file(path);
+  return text ? row_of(kFileRows, path, *text) : "";
+}
+
+std::string Inventory::file_rows_in(const std::string& directory) {
+  const auto names = os::list_if_present(parts_.data_dir + "/" + directory);
+  if (!names) read_error_ = names.error().message;
+  std::string rows;
+  for (const std::string& name : names.value_or(std::vector<std::string>())) rows += file_row(directory + name);
+  return rows;
+}
 
 Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
   Status written = out(files_ + images_);
@@ -56,20 +70,19 @@ Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
 }
 
 void Inventory::look_at_files() {
-  for (const char* path : kEstateFiles) files_ += file_row(parts_.data_dir, path);
-  for (const std::string& name : agent::list_directory(parts_.data_dir + "/" + kStaticPodFiles))
-    files_ += file_row(parts_.data_dir, kStaticPodFiles + name);
+  for (const char* path : kEstateFiles) files_ += file_row(path);
+  files_ += file_rows_in(kStaticPodFiles);
 }
 
 void Inventory::look_at_images() {
   const std::set<std::string> used = parts_.images_in_use();
-  const Json index =
-      json::parse_json(os::read_file(parts_.data_dir + "/images/images.json").value_or("")).value_or(Json());
+  const Json index = json::parse_json(read_file("images/images.json").value_or("")).value_or(Json());
   for (const Json& image : json::list_of(index, "images")) {
     const std::string id = json::str(image, "id");
     if (!used.contains(id) && !json::boolean(image, "pinned") && !json::find(image, "digests").empty()) continue;
-    images_ += file_row(parts_.data_dir, kImageConfigFiles + id.substr(id.find(':') + 1));
-    images_ += signature_rows(parts_.data_dir, id);
+    images_ += file_row(kImageConfigFiles + id.substr(id.find(':') + 1));
+    // The manifests are needed to verify the signatures. An artifact's cannot be fetched again without its files.
+    images_ += file_rows_in(kImageOriginFiles + id.substr(id.find(':') + 1) + "/");
     for (const std::string& layer : json::strings(json::find(image, "layers"))) {
       Json& part = now_[std::string(kLayerKey) + layer];
       part["stamp"] = layer;
@@ -117,9 +130,7 @@ void Inventory::recall_volumes(const Json& before) {
     if (parts_.state.get(prefix + path)) continue;
     const bool had_empty_note = is_packed(part.value()) || part.value().contains("completeOn");
     if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && had_empty_note)) continue;
-    Json note;
-    for (const char* field : {"id", "namespace", "claim", "bytes"}) note[field] = json::find(part.value(), field);
-    parts_.state.put(prefix + path, json::dump(note));
+    parts_.state.put(prefix + path, json::dump(note_of_part(part.value())));
     looked_.clear();
   }
   if (has_lost_notes) parts_.state.put(prefix + "/", "{}");
@@ -159,9 +170,24 @@ bool Inventory::has_failed(const std::string& group_or_key) const {
   return rest != rests_.end() && !rest->second.trouble.empty();
 }
 
+// After a read error, what seems to be gone may only be unreadable. Volumes are still copied.
+void Inventory::keep_parts_of(const Json& before) {
+  looked_.clear();
+  for (const auto& part : json::object_or_empty(before).items()) {
+    if (part.key() != "state" && now_.contains(part.key())) continue;
+    Json& kept = now_[part.key()] = is_volume_key(part.key()) ? note_of_part(part.value()) : Json::object();
+    for (const char* field : {"stamp", "group"})
+      if (part.value().contains(field)) kept[field] = part.value()[field];
+  }
+}
+
 bool Inventory::differs_from(const Json& before, const Holding& holding) {
+  read_error_.clear();
+  const uint64_t errors = parts_.store.read_errors();
   recall_volumes(before);
   look_at_state(holding);
+  if (parts_.store.read_errors() != errors) read_error_ = kMirrorReadError;
+  if (!read_error_.empty()) keep_parts_of(before);
   look_at_volumes();
   const milliseconds kept_for =
       std::max<milliseconds>(kIntervalsToKeepSnapshot * holding.every(), std::chrono::hours(1));
@@ -299,9 +325,14 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
     rest.trouble = copied ? "" : (layers ? "images" : "volumes of namespace " + *group) + ": " + copied.error().message;
   }
   mark_incomplete(deposit, holding, parts);
+  if (!read_error_.empty() && parts.contains("state")) return parts;
+  const uint64_t errors = parts_.store.read_errors();
   Json& state = parts["state"] = now_["state"];
   state["chunks"] = TRY(deposit.add([this](const backup::Sink& out) { return write_state(out, true); }, true));
-  return parts;
+  if (!read_error_.empty()) state["stamp"] = kUnreadableStamp;  // So it is replaced as soon as it can be read.
+  if (!read_error_.empty() || parts_.store.read_errors() == errors) return parts;
+  looked_.clear();
+  return internal_error(kMirrorReadError);
 }
 
 std::string Inventory::copied_volumes(const Json& parts) const {
@@ -326,6 +357,7 @@ std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
 
 std::string Inventory::trouble() const {
   std::vector<std::string> all;
+  if (!read_error_.empty()) all.push_back("the node's state: " + read_error_);
   for (const auto& [group, rest] : rests_)
     if (!rest.trouble.empty() && all.size() < 3) all.push_back(rest.trouble.substr(0, 300));
   return join(all, "; ");

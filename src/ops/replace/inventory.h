@@ -61,10 +61,15 @@ class Inventory {
     std::string disk_stamp, files_stamp;
     int64_t copy_number = 0;
   };
+  // Paths are below the data directory. These set read_error_.
+  Result<std::string> read_file(const std::string& path);
+  std::string file_row(const std::string& path);
+  std::string file_rows_in(const std::string& directory);
   void look_at_files();
   void look_at_images();
   void look_at_state(const Holding& holding);
   void recall_volumes(const Json& before);
+  void keep_parts_of(const Json& before);
   void look_at_volumes();
   Status write_state(const backup::Sink& out, bool passing_too);
   Result<Json> carry_over(Deposit& deposit, const Json& before);
@@ -79,6 +84,7 @@ class Inventory {
   Json now_ = Json::object();                // by key: stamp, group; of volumes the note too
   std::string files_, images_;               // rows
   std::string looked_;                       // what the state's stamp and the layers were worked out from
+  std::string read_error_;                   // of the last look; empty if it was complete
   std::map<std::string, Observed> resting_;  // by path
   std::map<std::string, Rest> rests_;        // by group or key
   SnapshotCache snapshots_;

@@ -38,6 +38,13 @@ bool is_by_replacement(const Statement& head, const Statement& before, const Hol
   return before.deed.key != head.deed.key && holding.honours(before.deed);
 }
 
+// Empty if there is none. The guards cannot run without it, so a failed read must stop the commit.
+Result<std::string> head_text(const Shelf& shelf) {
+  Result<std::string> text = shelf.head();
+  if (!text && text.error().is(Reason::kNotFound)) return std::string();
+  return text;
+}
+
 }  // namespace
 
 std::string generation_of(const Deed& deed, int64_t serial) { return deed.salt + "/" + std::to_string(serial); }
@@ -107,7 +114,7 @@ Result<Keeper::Member*> Keeper::admit(const Deed& deed) {
 }
 
 Status Keeper::note_restart(const Statement& hello, Member& from) const {
-  const auto head = Statement::read(from.shelf.head().value_or(""));
+  const auto head = Statement::read(TRY(head_text(from.shelf)));
   if (!head) return {};
   // It may be only this peer that has restarted. Without a note, the serials tell: greetings and heads share a counter.
   const int64_t serial = json::integer(hello.says, "serial"), committed = json::integer(head->says, "serial");
@@ -117,7 +124,7 @@ Status Keeper::note_restart(const Statement& hello, Member& from) const {
       from.bytes_at_restart = static_cast<uint64_t>(json::integer(last, "bytes"));
   } else if (!from.bytes_at_restart &&
              (from.hello_serial != 0 || serial > committed || hello.deed.key != head->deed.key)) {
-    from.bytes_at_restart = from.guard.bytes_of(from.shelf.list());
+    from.bytes_at_restart = from.guard.bytes_of(TRY(from.shelf.list()));
   }
   // A replacement has not seen this generation, or the host has an older backup of this node than it was given.
   const bool is_suspect =
@@ -149,7 +156,10 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   }
   if (has_older_backup(hello, from.kept)) from.may_have_restarted = true;
   if (from.hello_serial != serial && !json::boolean(hello.says, "guarded"))
-    if (const Status noted = note_restart(hello, from); !noted) LOG_WARN("estate", noted.error().message);
+    if (const Status noted = note_restart(hello, from); !noted) {
+      LOG_WARN("estate", noted.error().message);
+      from.may_have_restarted = true;
+    }
   if (from.hello_serial != serial) from.may_lack_receipt = !json::boolean(hello.says, "guarded");
   from.hello_serial = serial;
   Json note = from.note;
@@ -389,7 +399,7 @@ Status Keeper::guard_upgrade(const Statement& before, const Statement& head, con
 Status Keeper::commit(const Statement& asked, Member& from) {
   const std::string text = json::str(asked.says, "head");
   const Statement head = TRY(Statement::read(text));
-  const auto before = Statement::read(from.shelf.head().value_or(""));
+  const auto before = Statement::read(TRY(head_text(from.shelf)));
   if (before && before->deed.key == head.deed.key &&
       json::integer(before->says, "serial") >= json::integer(head.says, "serial"))
     return Error(Reason::kConflict, "the backup peer has a newer generation of the backup");
@@ -404,11 +414,11 @@ Status Keeper::commit(const Statement& asked, Member& from) {
   from.restore_points.note_commit();
   from.has_committed_unguarded = is_unguarded(head);
   if (!has_issued_receipt) receipts_.withdraw(asked.deed.name);
-  if (is_unguarded(head))
-    (void)write_note(commit_note_path(asked.deed),
-                     {{"head", json::integer(head.says, "serial")},
-                      {"hello", from.hello_serial},
-                      {"bytes", static_cast<int64_t>(from.guard.bytes_of(from.shelf.list()))}});
+  if (!is_unguarded(head)) return {};
+  if (const auto ids = from.shelf.list())
+    (void)write_note(commit_note_path(asked.deed), {{"head", json::integer(head.says, "serial")},
+                                                    {"hello", from.hello_serial},
+                                                    {"bytes", static_cast<int64_t>(from.guard.bytes_of(*ids))}});
   return {};
 }
 

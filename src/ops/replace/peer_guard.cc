@@ -7,6 +7,7 @@
 
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "ops/replace/chunks.h"
 #include "ops/replace/lineage.h"
 #include "ops/replace/shelf.h"
@@ -15,6 +16,14 @@ namespace skerry::estate {
 namespace {
 
 constexpr uint64_t kLeastSuspectLoss = 1 << 20;
+
+Result<std::vector<int64_t>> numbers_set_aside(const std::string& shelf_directory) {
+  std::vector<int64_t> numbers;
+  for (const std::string& name : TRY(os::list_if_present(shelf_directory + "/aside")))
+    if (const auto number = parse_int(name.substr(0, name.find('.'))); number && name.ends_with(".json"))
+      numbers.push_back(*number);
+  return numbers;
+}
 
 }  // namespace
 
@@ -34,8 +43,7 @@ uint64_t PeerGuard::bytes_of(std::string_view ids) const {
 Status PeerGuard::examine(const Statement& before, std::string_view ids,
                           std::optional<uint64_t> bytes_at_restart) const {
   for (const Json& entry : json::list_of(before.says, "aside")) TRY(set_aside(entry));
-  if (os::read_file(dir_ + "/suspect").value_or("") == backup_number(before.says))
-    return set_aside(aside_entry(before));
+  if (TRY(os::read_if_present(dir_ + "/suspect")) == backup_number(before.says)) return set_aside(aside_entry(before));
   if (!bytes_at_restart) return {};
   const std::string retained = TRY(retained_ids());
   const uint64_t bytes = bytes_of(retained + std::string(ids));
@@ -55,7 +63,7 @@ Status PeerGuard::set_aside(const Json& entry) const {
     return Error(Reason::kConflict, "it has too many backups that await a decision");
   if (Status linked = Shelf(dir_).link_chunks(path + ".links"); !linked && !linked.error().is(Reason::kNotImplemented))
     return linked;
-  TRY(os::write_file_atomic(path + ".ids", Shelf(dir_).list(), 0600));
+  TRY(os::write_file_atomic(path + ".ids", TRY(Shelf(dir_).list()), 0600));
   return os::write_file_atomic(path + ".json", json::dump(entry), 0600);
 }
 
@@ -75,21 +83,20 @@ void PeerGuard::remove_unlisted_links() const {
 
 Result<std::string> PeerGuard::retained_ids() const {
   std::string ids;
-  for (const Json& entry : entries()) {
-    const std::string listed = TRY(os::read_file(dir_ + "/aside/" + backup_number(entry) + ".ids"));
+  for (const int64_t number : TRY(numbers_set_aside(dir_))) {
+    const std::string listed = TRY(os::read_file(dir_ + "/aside/" + std::to_string(number) + ".ids"));
     for (const std::string& id : ids_in(listed))
-      if (os::exists(dir_ + "/chunks/" + id)) ids += id;
+      if (TRY(os::is_present(dir_ + "/chunks/" + id))) ids += id;
   }
   return ids;
 }
 
 Json PeerGuard::entries() const {
   Json all = Json::array();
-  for (const std::string& name : os::list_directory(dir_ + "/aside").value_or(std::vector<std::string>())) {
-    const auto number = parse_int(name.substr(0, name.find('.')));
-    if (!number || !name.ends_with(".json")) continue;
-    const Json entry = json::parse_json(os::read_file(dir_ + "/aside/" + name).value_or("")).value_or(Json());
-    all.emplace_back(json::object_or_empty(entry))["serial"] = *number;  // A read error must not release its objects.
+  for (const int64_t number : numbers_set_aside(dir_).value_or(std::vector<int64_t>())) {
+    const std::string path = dir_ + "/aside/" + std::to_string(number) + ".json";
+    const Json entry = json::parse_json(os::read_file(path).value_or("")).value_or(Json());
+    all.emplace_back(json::object_or_empty(entry))["serial"] = number;  // A read error must not hide the entry.
   }
   return all;
 }

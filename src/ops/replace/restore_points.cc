@@ -124,9 +124,11 @@ bool RestorePoints::discard_oldest() const {
 void RestorePoints::shrink_to(uint64_t bytes) const {
   const std::vector<Json> candidates = evictable();
   if (candidates.empty()) return;
+  const auto listed = Shelf(shelf_).list();
+  if (!listed) return;
   std::vector<Json> all = entries();
   std::ranges::reverse(all);
-  const std::vector<std::string> on_shelf = ids_in(Shelf(shelf_).list());
+  const std::vector<std::string> on_shelf = ids_in(*listed);
   std::set<std::string> counted(on_shelf.begin(), on_shelf.end());
   uint64_t needed = 0;
   for (const Json& entry : all) {

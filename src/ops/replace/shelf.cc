@@ -9,6 +9,7 @@
 #include "lib/base/disk_info.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "ops/replace/chunks.h"
 
 namespace skerry::estate {
@@ -16,23 +17,25 @@ namespace {
 
 constexpr uint64_t kBytesOfFile = 8 << 10;  // its inode, and the rest of its last block
 
-std::vector<std::string> chunk_files(const std::string& dir) {
-  std::vector<std::string> names = os::list_directory(dir + "/chunks").value_or(std::vector<std::string>());
+Result<std::vector<std::string>> chunk_files(const std::string& dir) {
+  std::vector<std::string> names = TRY(os::list_if_present(dir + "/chunks"));
   std::erase_if(names, is_receipt_id);
   return names;
 }
 
 }  // namespace
 
-std::string Shelf::list() const {
+Result<std::string> Shelf::list() const {
   std::string ids;
-  for (const std::string& name : chunk_files(dir_))
+  for (const std::string& name : TRY(chunk_files(dir_)))
     if (is_chunk_id(name)) ids += name;
   return ids;
 }
 
 uint64_t Shelf::bytes() {
-  if (!bytes_) bytes_ = os::tree_size(dir_ + "/chunks").value_or(0) + chunk_files(dir_).size() * kBytesOfFile;
+  if (!bytes_)
+    bytes_ = os::tree_size(dir_ + "/chunks").value_or(0) +
+             chunk_files(dir_).value_or(std::vector<std::string>()).size() * kBytesOfFile;
   return *bytes_;
 }
 
@@ -40,7 +43,7 @@ Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room,
   if (!is_chunk_id(id) || sealed.size() > kLargestSealed) return Error(Reason::kBadRequest, "invalid backup chunk");
   const std::string file = dir_ + "/chunks/" + id;
   // A chunk is sent again if its owner has found it damaged. A generation may count on it, so forget() must keep it.
-  const bool is_repair = os::exists(file);
+  const bool is_repair = TRY(os::is_present(file));
   const std::string old = is_repair ? os::read_file(file, kLargestSealed).value_or("") : "";
   if (is_repair && old == sealed) return {};
   TRY(os::make_dirs(dir_ + "/chunks", 0700));
@@ -74,7 +77,7 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
   std::erase_if(named, is_receipt_id);
   std::ranges::sort(named);
   named.erase(std::unique(named.begin(), named.end()), named.end());
-  const std::vector<std::string> here = chunk_files(dir_);
+  const std::vector<std::string> here = TRY(chunk_files(dir_));
   if (!std::ranges::includes(here, named))
     return Error(Reason::kConflict, "the backup peer is missing chunks of this backup");
   TRY(os::make_dirs(dir_, 0700));
@@ -87,8 +90,9 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
 }
 
 Status Shelf::link_chunks(const std::string& directory) const {
+  const std::string ids = TRY(list());
   TRY(os::make_dirs(directory, 0700));
-  for (const std::string& id : ids_in(list())) {
+  for (const std::string& id : ids_in(ids)) {
     if (::link((dir_ + "/chunks/" + id).c_str(), (directory + "/" + id).c_str()) == 0 || errno == EEXIST) continue;
     if (errno == EPERM) return Error(Reason::kNotImplemented, "the file system has no hard links");
     return errno_error("link a chunk into " + directory, errno);

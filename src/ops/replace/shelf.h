@@ -23,7 +23,7 @@ class Shelf {
  public:
   explicit Shelf(std::string dir) : dir_(std::move(dir)) {}
 
-  std::string list() const;  // of ids
+  Result<std::string> list() const;  // of ids
   // RequestEntityTooLarge beyond `room` bytes, or where less than `reserve_percent` of the disk would stay free.
   Status put(const std::string& id, std::string_view sealed, uint64_t room, uint64_t reserve_percent);
   // Only those that came since the last generation: a stranger may play the request again later.

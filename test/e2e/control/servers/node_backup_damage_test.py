@@ -6,6 +6,7 @@ import shutil
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts, sh
+from lib.faults import unreadable
 from lib.replacing import PODS, backup_causes, discard_unique_backup, ledger, run_in, unique_backup_flags, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
@@ -56,6 +57,16 @@ wait_for_copy(till)
 chunk = volume()[1]
 flip_bit(chunk)
 lan.until("a damaged pack is replaced", lambda: not chunk.exists() and reports("kept by server"))
+
+parts = set(ledger(till)["parts"])
+with unreadable(Path(till.data, "images/images.json")):
+    server.kubectl("label", "pod", "db", "changed=yes")
+    lan.until("a file that cannot be read is reported", lambda: reports("images.json"))
+    generation = ledger(till)["generation"]
+    server.kubectl("exec", "db", "--", "sh", "-c", "echo meanwhile >/data/rows; sync")
+    lan.until("its volume is still copied", lambda: ledger(till)["generation"] != generation)
+    check(set(ledger(till)["parts"]) == parts and any(key.startswith("layer/") for key in parts), "and the images stay in the backup")
+lan.until("the report ends with the fault", lambda: not reports("images.json"))
 
 blocked = Path(till.data, "agent/estate/ledger.json")
 till.kill()
