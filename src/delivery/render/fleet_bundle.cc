@@ -18,14 +18,14 @@ bool is_hidden_below(const std::string& directory, const std::string& path) {
 }
 
 // A manifest that happens to have the name is none, nor is a hub's file. A malformed file is judged by its lines.
-bool is_fleet_file(const tree::Tree& files, const std::string& path) {
+Result<bool> is_fleet_file(const tree::Tree& files, const std::string& path) {
   if (!("/" + path).ends_with("/fleet.yaml") && !("/" + path).ends_with("/fleet.yml")) return false;
-  const Result<std::string> text = files.read(path);
-  if (!text) return false;
-  const auto documents = parse_documents(path, *text);
+  if (!files.has(path)) return false;
+  const std::string text = TRY(files.read(path));
+  const auto documents = parse_documents(path, text);
   for (const std::string key : {"applications", "apiVersion"})
     if (documents ? !documents->empty() && documents->front().value.contains(key)
-                  : ("\n" + *text).find("\n" + key + ":") != std::string::npos)
+                  : ("\n" + text).find("\n" + key + ":") != std::string::npos)
       return false;
   return true;
 }
@@ -166,29 +166,29 @@ Status resolve_bundle(Reading& reading, const Json& cluster, FleetBundle& bundle
 
 }  // namespace
 
-bool has_fleet_bundles(const tree::Tree& files, const std::string& directory) {
-  return std::ranges::any_of(files.below(directory), [&](const tree::File& file) {
-    return !is_hidden_below(directory, file.path) && is_fleet_file(files, file.path);
-  });
+Result<bool> has_fleet_bundles(const tree::Tree& files, const std::string& directory) {
+  for (const tree::File& file : files.below(directory))
+    if (!is_hidden_below(directory, file.path) && TRY(is_fleet_file(files, file.path))) return true;
+  return false;
 }
 
-std::vector<std::string> fleet_bundle_directories(const tree::Tree& files, const std::string& directory) {
+Result<std::vector<std::string>> fleet_bundle_directories(const tree::Tree& files, const std::string& directory) {
   std::set<std::string> found;
   for (const tree::File& file : files.below(directory))
-    if (!is_hidden_below(directory, file.path) && is_fleet_file(files, file.path))
+    if (!is_hidden_below(directory, file.path) && TRY(is_fleet_file(files, file.path)))
       found.insert(path_from(file.path, ".."));
   const auto is_loose = [&](const tree::File& file) {
     return (file.path.ends_with(".yaml") || file.path.ends_with(".yml")) && !is_hidden_below(directory, file.path) &&
            std::ranges::none_of(found, [&](const std::string& other) { return file.path.starts_with(other + "/"); });
   };
   if (std::ranges::any_of(files.below(directory), is_loose)) found.insert(directory);
-  return {found.begin(), found.end()};
+  return std::vector<std::string>(found.begin(), found.end());
 }
 
 Result<FleetBundle> FleetBundle::read(Reading& reading, const std::string& directory, const Json& cluster) {
   FleetBundle bundle{.directory = directory, .options = Json::object()};
   for (const char* name : {"fleet.yml", "fleet.yaml"})
-    if (const std::string path = path_from(directory, name); is_fleet_file(reading.tree, path)) bundle.file = path;
+    if (const std::string path = path_from(directory, name); TRY(is_fleet_file(reading.tree, path))) bundle.file = path;
   if (bundle.file.empty()) return bundle;
   bundle.options = TRY(reading.read_values(bundle.file));
   if (const Status resolved = resolve_bundle(reading, cluster, bundle); !resolved)

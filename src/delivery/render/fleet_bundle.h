@@ -6,10 +6,10 @@
 namespace skerry::render {
 
 // Whether there is a fleet.yaml of Rancher's in or below the directory. That of a Skerry hub has `applications`.
-bool has_fleet_bundles(const tree::Tree& files, const std::string& directory);
+Result<bool> has_fleet_bundles(const tree::Tree& files, const std::string& directory);
 
 // The directories with a fleet.yaml. Also `directory` itself, if it has YAML files that belong to none of them.
-std::vector<std::string> fleet_bundle_directories(const tree::Tree& files, const std::string& directory);
+Result<std::vector<std::string>> fleet_bundle_directories(const tree::Tree& files, const std::string& directory);
 
 struct FleetBundle {
   std::string directory{}, file{};  // no file: it has no fleet.yaml

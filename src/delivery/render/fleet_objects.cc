@@ -139,7 +139,7 @@ class BundleRenderer {
   Result<Rendered> from_manifests() {
     const tree::Tree files = tree::mount(reading_.tree, "", tree::Tree::of(TRY(overlaid_files())));
     std::vector<std::string> others{path_from(directory_, "overlays") + "/"};  // with nested bundles and charts
-    for (const std::string& nested : fleet_bundle_directories(files, directory_))
+    for (const std::string& nested : TRY(fleet_bundle_directories(files, directory_)))
       if (nested != directory_) others.push_back(nested + "/");
     for (const tree::File& file : files.below(directory_))
       if (file.path.ends_with("/Chart.yaml")) others.push_back(path_from(file.path, "..") + "/");

@@ -183,4 +183,25 @@ TEST_CASE("rancher fleet: a repository gives an Application for each bundle that
         "kube-system/repo-a kube-system/own");
 }
 
+TEST_CASE("rancher fleet: a fleet.yaml that cannot be read once fails the rendering, and drops no bundle") {
+  struct FailsOnce final : tree::Contents {
+    Result<std::string> get(const tree::Digest& digest) const override {
+      if (digest == files.find("b/fleet.yaml")->digest && reads_left-- == 0) return internal_error("I/O error");
+      return files.contents()->get(digest);
+    }
+    tree::Tree files = tree::Tree::of({{"a/fleet.yaml", "name: a"}, {"b/fleet.yaml", "name: own"}});
+    mutable int reads_left = 0;
+  };
+  Recipe recipe;
+  recipe.owner = {{"namespace", "kube-system"}, {"name", "repo"}};
+  for (const int good_reads : {0, 1}) {
+    const auto contents = std::make_shared<FailsOnce>();
+    contents->reads_left = good_reads;
+    const auto listed = contents->files.files();
+    const Result<Rendered> out = render(tree::Tree({listed.begin(), listed.end()}, contents), recipe);
+    REQUIRE_FALSE(out);
+    CHECK(out.error().message.ends_with("I/O error"));
+  }
+}
+
 }  // namespace skerry::render::other_tools_test

@@ -81,7 +81,7 @@ class BundleApplications {
 
   Result<Rendered> render() {
     Rendered out;
-    for (const std::string& directory : fleet_bundle_directories(reading_.tree, path_from("", recipe_.path)))
+    for (const std::string& directory : TRY(fleet_bundle_directories(reading_.tree, path_from("", recipe_.path))))
       bundles_.push_back(TRY(FleetBundle::read(reading_, directory, recipe_.fleet)));
     for (const FleetBundle& bundle : bundles_) {
       const std::string origin = path_from(bundle.directory, "fleet.yaml"), name = application_name(bundle);
@@ -185,7 +185,7 @@ class BundleApplications {
 
 }  // namespace
 
-bool is_rancher_fleet(const tree::Tree& files, const Recipe& recipe) {
+Result<bool> is_rancher_fleet(const tree::Tree& files, const Recipe& recipe) {
   if (!recipe.fleet.is_null()) return true;
   // Who gives values or variables, as a hub does, means the chart or the manifests themselves.
   if (recipe.owner.is_null() || recipe.format != Format::kDetect || !recipe.variables.is_null() ||

@@ -9,7 +9,7 @@
 
 namespace skerry::render {
 
-bool is_rancher_fleet(const tree::Tree& files, const Recipe& recipe);
+Result<bool> is_rancher_fleet(const tree::Tree& files, const Recipe& recipe);
 Result<Rendered> render_rancher_fleet(Reading& reading, const Recipe& recipe, const Cluster& cluster);
 
 }  // namespace skerry::render

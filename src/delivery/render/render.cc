@@ -90,7 +90,7 @@ Result<Rendered> render_strictly(const tree::Tree& files, const Recipe& recipe, 
   reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
   if (recipe.only_reads) return read_without_rendering(reading, recipe);
   if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
-  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
+  if (TRY(is_rancher_fleet(files, recipe))) return render_rancher_fleet(reading, recipe, cluster);
   if (is_root_recipe(recipe))
     return render_root(files, recipe, cluster, [&] { return render_plainly(reading, recipe, cluster); });
   if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);

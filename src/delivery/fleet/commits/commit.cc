@@ -78,9 +78,9 @@ std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
 // It may be any branch or mirror of the fleet's repository.
 Result<Commit::Part> Commit::part_with(const FetchRequest& request, source::Snapshot snapshot, bool is_own) const {
   const tree::Tree whole = snapshot.tree;
-  snapshot.tree = without_site_values(whole, whole, file());
+  snapshot.tree = TRY(without_site_values(whole, whole, file()));
   if (!is_own && TRY(services_.origins->is_own_repository(request.origin)))
-    snapshot.tree = without_site_values(snapshot.tree, files(), file());
+    snapshot.tree = TRY(without_site_values(snapshot.tree, files(), file()));
   // A site can clone it by itself, so the expansion has to find out whether it needs the values.
   snapshot.tree = gitops::with_stubs(snapshot.tree, whole, file());
   return Part{request, FetchResult{std::move(snapshot)}, is_own};

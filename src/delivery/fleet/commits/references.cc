@@ -209,7 +209,7 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
     gitops::ExpansionRoot& root = roots.emplace_back(gitops::ExpansionRoot{assignment.name, made.spec});
     root.spec["source"] = hub_source_name(assignment.name, made.is_repository);
     for (const RenderedObjectPtr& object : made.objects) root.objects.push_back(object->value);
-    if (made.is_repository) root.files = source::Snapshot{layout_->repository()};
+    if (made.is_repository) root.files = source::Snapshot{TRY(layout_->repository())};
     else in_parcels.insert(root_source_key(assignment.name));
     if (made.spec.contains("fleet")) root.files = source::Snapshot{tree::Tree::of(made.sources)};
     for (const auto& [origin, files] : made.remotes)

@@ -349,8 +349,9 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   return file;
 }
 
-tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path) {
-  const auto documents = json::parse_yaml_stream(commit.read(path).value_or(""));
+Result<tree::Tree> without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path) {
+  if (!commit.has(path)) return files;
+  const auto documents = json::parse_yaml_stream(TRY(commit.read(path)));
   if (!documents || documents->empty()) return files;
   const Json& top = documents->front();
   if (!top.contains("applications") && !top.contains("clusters")) return files;

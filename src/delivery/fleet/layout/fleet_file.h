@@ -39,6 +39,6 @@ struct FleetFile {
 
 // `files` without the fleet file that `commit` has at `path`, if it has one, and without its siteValues and
 // machinesFile.
-tree::Tree without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path);
+Result<tree::Tree> without_site_values(const tree::Tree& files, const tree::Tree& commit, const std::string& path);
 
 }  // namespace skerry::fleet

@@ -23,14 +23,12 @@ Json labels_of_site(const SiteProfile& site) {
 
 class RancherFleetLayout final : public Layout {
  public:
-  RancherFleetLayout(tree::Tree commit, std::string directory)
-      : commit_(std::move(commit)),
-        directory_(std::move(directory)),
-        bundles_(render::fleet_bundle_directories(commit_, directory_)) {}
+  RancherFleetLayout(tree::Tree commit, std::string directory, std::vector<std::string> bundles)
+      : commit_(std::move(commit)), directory_(std::move(directory)), bundles_(std::move(bundles)) {}
 
   std::unique_ptr<Layout> twin(const Layout*) const override { return std::make_unique<RancherFleetLayout>(*this); }
   const RolloutPolicy& rollout() const override { return rollout_; }
-  tree::Tree repository() override { return commit_; }
+  Result<tree::Tree> repository() override { return commit_; }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
     return std::vector<Assignment>{{"fleet", tree::digest_of(commit_.digest() + json::dump(spec_for(site))), true}};
@@ -90,7 +88,7 @@ class ArgoCdLayout final : public Layout {
   std::unique_ptr<Layout> twin(const Layout*) const override { return std::make_unique<ArgoCdLayout>(*this); }
   std::vector<Target> targets() const override { return targets_; }
   const RolloutPolicy& rollout() const override { return rollout_; }
-  tree::Tree repository() override { return commit_; }
+  Result<tree::Tree> repository() override { return commit_; }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
     const Json cluster = render::site_as_cluster(site.name, labels_of_site(site));
@@ -193,9 +191,10 @@ Result<std::unique_ptr<Layout>> read_foreign_layout(const tree::Tree& commit, co
   // A file without any field of Rancher's may be a hub's own with a mistake. It must not replace all applications.
   const tree::File* top = commit.find(render::path_from(directory, "fleet.yaml"));
   if (top != nullptr && !has_rancher_field(commit, top->path)) return nullptr;
-  if (render::has_fleet_bundles(commit, directory)) {
+  if (TRY(render::has_fleet_bundles(commit, directory))) {
     TRY(tree::require_directory(tree::without_optional(commit), directory));
-    return std::make_unique<RancherFleetLayout>(commit, directory);
+    return std::make_unique<RancherFleetLayout>(commit, directory,
+                                                TRY(render::fleet_bundle_directories(commit, directory)));
   }
   if (top != nullptr || !TRY(mentions_argo_cd(commit, directory))) return nullptr;
   UsedRemotes used;

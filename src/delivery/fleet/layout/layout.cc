@@ -105,8 +105,8 @@ class CommitLayout final : public Layout {
     return all;
   }
 
-  tree::Tree repository() override {
-    if (!repository_) repository_ = without_site_values(commit_, commit_, file_name_);
+  Result<tree::Tree> repository() override {
+    if (!repository_) repository_ = TRY(without_site_values(commit_, commit_, file_name_));
     return *repository_;
   }
 
@@ -199,7 +199,7 @@ class CommitLayout final : public Layout {
       *place = std::move(*text);
     }
     if (application.is_cluster) {
-      out.digest = repository().digest();
+      out.digest = TRY(repository()).digest();
       return {};
     }
     render::Recipe& recipe = out.recipe = TRY(render::Recipe::from_spec(out.spec));
@@ -274,11 +274,11 @@ class CommitLayout final : public Layout {
 
   Result<Package> make_package(const FleetFile::Application& application, const Variant& variant,
                                const SiteProfile& site) {
-    if (application.is_cluster)
-      return Package{.spec = variant.spec,
-                     .sources = {{"digest", repository().digest()}},
-                     .objects_known = false,
-                     .is_repository = true};
+    if (application.is_cluster) {
+      const tree::Digest digest = TRY(repository()).digest();
+      return Package{
+          .spec = variant.spec, .sources = {{"digest", digest}}, .objects_known = false, .is_repository = true};
+    }
     const Json variables = site_->pick(variant.variables);
     const render::Recipe& recipe = variant.recipe;
     Package package{.spec = variant.spec, .warnings = variant.material->warnings};

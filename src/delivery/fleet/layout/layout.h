@@ -79,7 +79,7 @@ class Layout {
   virtual std::vector<Target> targets() const { return {}; }
   virtual DeclarationsPtr declarations() const { return nullptr; }
   // The commit without what sites must not know of each other.
-  virtual tree::Tree repository() = 0;
+  virtual Result<tree::Tree> repository() = 0;
   // There is no fleet file, and every site applies the directory as a single cluster would.
   virtual bool is_implied() const { return false; }
   virtual void rest() {}  // as in LayoutTools

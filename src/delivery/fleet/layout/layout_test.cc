@@ -123,10 +123,12 @@ TEST_CASE("layout: what SOPS has encrypted travels as it is, to its site alone")
 TEST_CASE("layout: no branch of the fleet's repository reaches a site with the values of others") {
   Files files{{"fleet.yaml", "{clusters: [], siteValues: ./s/}"}};
   const auto branch = tree::Tree::of({{"fleet.yaml", "{broken"}, {"s/oslo.yaml", "pin: 1"}, {"shop/a.yaml", ""}});
-  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml").listing() ==
+  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml")->listing() ==
         tree::Tree::of({{"shop/a.yaml", ""}}).listing());
   files["fleet.yaml"] = "defaultNamespace: of-rancher-fleet";
-  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml").files().size() == 3);
+  CHECK(without_site_values(branch, tree::Tree::of(files), "fleet.yaml")->files().size() == 3);
+  const tree::Tree without_contents({*branch.find("fleet.yaml")}, tree::Tree::of({}).contents());
+  CHECK_FALSE(without_site_values(branch, without_contents, "fleet.yaml"));
 }
 
 }  // namespace skerry::fleet::layout_test

@@ -67,6 +67,7 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
 Result<client::Outcome> ApplicationPass::run() {
   TRY(shared_.releases.unlock());
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
+  else if (current.error().is(Reason::kInternalError)) read_error_ = current.error().message;
   if (current_) current_->interpret(rules_named(record_.tool));
   if (spec_.contains("flux") || (current_ && !current_->helm.name.empty())) account_.ignore_unknown_fields();
   if (is_being_deleted(application_)) remove_clones();
@@ -186,7 +187,7 @@ Status ApplicationPass::consider(const Release& latest) {
   const bool undoes = repeats_rollback ||
                       (!is_current && current_ && record_.latest != record_.failed && is_told_to_roll_back(rollbacks));
   // An installation that has never succeeded still needs its install hooks.
-  const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : occasion_for(latest);
+  const std::string occasion = undoes && !record_.healthy.empty() ? "rollback" : TRY(occasion_for(latest));
   const bool is_new_here = occasion == "rollback" && !repeats_rollback && !record_.has_applied_latest() &&
                            !(shared_.sources.hub_link().has_finished_target() && has_files_from_hub());
   RollbackTarget target;

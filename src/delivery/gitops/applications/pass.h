@@ -249,14 +249,15 @@ class ApplicationPass {
   std::string choice_for_restore(const RestoredRelease& restored, const Release& release);
   std::vector<ObjectId> decide_restored_move(const RestoredRelease& restored, Release& release);
   void keep_secrets_of_former_claims(const Release& next);
+  void keep_secrets_of_lost_release(const Release& next);
   std::optional<Release> render_new_installation(const Inputs& inputs, const tree::Tree& files, render::Cluster cluster,
                                                  std::vector<std::string>& warnings);
-  bool continues_other_application(const Release& release);
+  Result<bool> continues_other_application(const Release& release);
   Status inherit_job_results(const Release& release);
 
   Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
-  int64_t next_helm_revision(const std::string& ns, const std::string& name);
-  const char* occasion_for(const Release& release);
+  Result<int64_t> next_helm_revision(const std::string& ns, const std::string& name);
+  Result<const char*> occasion_for(const Release& release);
   Result<Json> adopted_definition();
   Result<Json> helm_record_of_flux(const Release& release);
   void record_for_helm();
@@ -329,7 +330,8 @@ class ApplicationPass {
   Record record_;
   std::optional<Release> current_, latest_;                     // no latest: there is an obstacle
   std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
-  std::optional<Release> healthy_;                              // read it through healthy_release()
+  std::string read_error_;          // why there is no current_, if its file may still be intact
+  std::optional<Release> healthy_;  // read it through healthy_release()
   Intent intent_;
   bool waits_for_others_ = false;
   bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched

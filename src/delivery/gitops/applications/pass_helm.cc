@@ -35,20 +35,21 @@ Result<HelmHistory> ApplicationPass::helm_history(const std::string& ns, const s
 }
 
 // 1 for an installation.
-int64_t ApplicationPass::next_helm_revision(const std::string& ns, const std::string& name) {
+Result<int64_t> ApplicationPass::next_helm_revision(const std::string& ns, const std::string& name) {
   const auto history = helm_history(ns, name);
+  if (!history && is_server_failure(history.error())) return history.error();
   if (record_.healthy.empty() && !(history && history->was_installed_by_another())) return 1;
   return std::max(record_.run, history ? history->last_version() : 0) + 1;
 }
 
 // As with `helm upgrade --install`, a release that Helm has installed does not run its install hooks again.
-const char* ApplicationPass::occasion_for(const Release& release) {
+Result<const char*> ApplicationPass::occasion_for(const Release& release) {
   if (!record_.healthy.empty()) return is_new_installation(release) ? "install" : "upgrade";
   if (const std::string restored = json::str(release.provenance, "occasion"); !restored.empty())
     return restored == "restore" ? "restore" : "upgrade";
   if (record_.occasion == "restore") return record_.latest == record_.current ? "restore" : "upgrade";
-  if (record_.occasion == "upgrade" || continues_other_application(release)) return "upgrade";
-  return next_helm_revision(release.helm.ns, release.helm.name) > 1 ? "upgrade" : record_.next_occasion();
+  if (record_.occasion == "upgrade" || TRY(continues_other_application(release))) return "upgrade";
+  return TRY(next_helm_revision(release.helm.ns, release.helm.name)) > 1 ? "upgrade" : record_.next_occasion();
 }
 
 // The Kustomization or HelmRelease, if Flux's controllers have handed it over. Otherwise null.

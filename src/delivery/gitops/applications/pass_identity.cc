@@ -225,6 +225,7 @@ std::vector<ObjectId> ApplicationPass::decide_restored_move(const RestoredReleas
 // either.
 void ApplicationPass::keep_secrets_of_former_claims(const Release& next) {
   const Release* healthy = healthy_release();
+  if (healthy == nullptr && !record_.healthy.empty() && next.has_chart_files()) keep_secrets_of_lost_release(next);
   if (healthy == nullptr || !healthy->has_chart_files()) return;
   const std::set<std::string> wanted = object_keys(next);
   Release dropped{.files = healthy->files, .secretive = healthy->secretive, .looked_up = healthy->looked_up};
@@ -237,6 +238,18 @@ void ApplicationPass::keep_secrets_of_former_claims(const Release& next) {
     if (std::erase_if(record_.objects, [&](const Record::Entry& entry) { return entry.id.key() == item.id.key(); }) > 0)
       tell(false, "Kept", item.id.text() + kStaysWithClaim);
   }
+}
+
+// A new leader or a restored server has no file of the last release.
+void ApplicationPass::keep_secrets_of_lost_release(const Release& next) {
+  const std::set<std::string> wanted = object_keys(next);
+  std::erase_if(record_.objects, [&](const Record::Entry& entry) {
+    if (!entry.id.is("", "Secret") || wanted.contains(entry.id.key())) return false;
+    const Result<Json> live = account_.get(entry.id);
+    if ((live && !may_stay_with_claim(*live)) || !may_have_claims_in(account_, entry.id.ns)) return false;
+    tell(false, "Kept", entry.id.text() + kStaysWithClaim);
+    return true;
+  });
 }
 
 // Their digests.
@@ -253,7 +266,7 @@ void ApplicationPass::note_change_of_identity(const Release& release, const std:
     record_.installing.clear();
     for (const ObjectId& id : stateful_objects_of(release)) record_.installing.push_back(id.key());
   } else if (occasion == "upgrade" && has_install_hook(release) &&
-             (record_.healthy.empty() ? continues_other_application(release)
+             (record_.healthy.empty() ? continues_other_application(release).value_or(false)
                                       : release_replaced_by(release) != nullptr)) {
     tell(true, "JobSkipped", "no install hooks run, because the release may use objects or data that exist already");
   }
@@ -277,13 +290,17 @@ std::optional<Release> ApplicationPass::render_new_installation(const Inputs& in
 }
 
 // A chart that a hub has rendered has no Helm records, so only its objects show that its Application was renamed.
-bool ApplicationPass::continues_other_application(const Release& release) {
+Result<bool> ApplicationPass::continues_other_application(const Release& release) {
   if (!release.helm.name.empty() || rules_.name != ToolRules().name) return false;
-  return std::ranges::any_of(release.items, [&](const Release::Item& item) {
-    if (!item.hooks.empty() || !is_stateful(item.id)) return false;
-    const std::string owner = annotation_in(account_.get(item.id).value_or(Json()), kApplicationMark);
-    return !owner.empty() && owner != api::make_key(self_.ns, self_.name);
-  });
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty() || !is_stateful(item.id)) continue;
+    const Result<Json> live = account_.get(item.id);
+    // Other kinds may depend on a server that this release has to start.
+    if (!live && is_server_failure(live.error()) && has_backed_up_state(item.id)) return live.error();
+    const std::string owner = annotation_in(live.value_or(Json()), kApplicationMark);
+    if (!owner.empty() && owner != api::make_key(self_.ns, self_.name)) return true;
+  }
+  return false;
 }
 
 // A completed Job that moves here may have been deleted already, so only its former Application knows that it has run.

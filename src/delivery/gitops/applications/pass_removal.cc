@@ -297,6 +297,10 @@ Status ApplicationPass::dismantle() {
     tell(true, "Kept", "cannot remove its objects: " + known.error().message);
     return set_finalizer(false);
   }
+  if (!read_error_.empty()) {  // The release is not rendered again, and its delete hooks have to run.
+    retry_ = true;
+    return report({"Deleting", "Deleting", read_error_ + "; to continue without its hooks, delete that file"});
+  }
   if (!current_) current_.emplace();
   if (record_.occasion == "delete" && !record_.failed.empty() && (hub_rolls_back() || parent_rolls_back())) {
     tell(false, "Kept", "its objects stay, because the deletion that a hook refused is rolled back");
@@ -373,11 +377,13 @@ Status ApplicationPass::stop_deletion(const std::vector<ReleaseStep>& steps, con
 // The last first, each when the one before has gone: an operator outlives the objects that it has to finalize.
 Health ApplicationPass::remove_objects() {
   std::optional<bool> needs_secrets;
-  const auto keeps_secrets = [&] {
-    const Release* last = record_.healthy.empty() ? &*current_ : healthy_release();
-    if (!needs_secrets)
-      needs_secrets = last != nullptr && needs_secrets_for_claims(shared_.context.client, account_,
-                                                                  api::make_key(self_.ns, self_.name), *last);
+  const auto keeps_secrets_in = [&](const std::string& ns) {
+    const std::string& release_id = record_.healthy.empty() ? record_.current : record_.healthy;
+    if (needs_secrets || release_id.empty()) return needs_secrets.value_or(false);
+    const Result<Release> last = shared_.releases.load(self_.uid, release_id);
+    if (!last) return may_have_claims_in(account_, ns);
+    needs_secrets =
+        needs_secrets_for_claims(shared_.context.client, account_, api::make_key(self_.ns, self_.name), *last);
     return *needs_secrets;
   };
   for (; !record_.objects.empty() && !record_.objects.back().unrestored; record_.objects.pop_back()) {
@@ -387,7 +393,7 @@ Health ApplicationPass::remove_objects() {
     if (live && is_undone_ && account_.owns(*live) && is_kept(*live) && !id.is_foundation())
       tell(true, "Kept", id.text() + " stays after the rollback, because it is protected from pruning");
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
-    if (live && !is_undone_ && may_stay_with_claim(*live) && keeps_secrets()) {
+    if (live && !is_undone_ && may_stay_with_claim(*live) && keeps_secrets_in(id.ns)) {
       tell(false, "Kept", id.text() + kStaysWithClaim);
       continue;
     }

@@ -131,7 +131,7 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   if (unchanged && !lacks_description && memory_.new_apis.names.empty()) return last;
   render::Cluster cluster;
   cluster.release_revision =
-      static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
+      static_cast<int>(TRY(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name)));
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   if (unchanged && !lacks_description) return check_new_apis(inputs, files, std::move(cluster), std::move(*last));

@@ -217,7 +217,8 @@ Result<Health> ApplicationPass::continue_restored_release() {
     return rendering;
   }
   // Helm's records may have been restored too. The steps that follow depend on the occasion.
-  if (const std::string occasion = occasion_for(*current_); occasion != record_.occasion && occasion != "install") {
+  if (const std::string occasion = TRY(occasion_for(*current_));
+      occasion != record_.occasion && occasion != "install") {
     record_.occasion = occasion;
     again_in(milliseconds(1));
     return rendering;

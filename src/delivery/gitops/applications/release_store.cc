@@ -67,8 +67,9 @@ Result<std::string> ReleaseStore::save(const std::string& uid, const Release& re
 Result<Release> ReleaseStore::load(const std::string& uid, const std::string& id) const {
   if (!is_dns_label(id)) return Error(Reason::kNotFound, "no release");  // it comes from a status
   const std::string sealed = TRY(os::read_file(folder_ + uid + "/" + id)), key = *key_.lock();
-  const std::string packed = TRY(crypt::unseal(crypt::Method::kAesGcm, key, uid + id, sealed));
-  return Release::decode(TRY(http::gunzip(packed, kLargestRelease)));
+  const Result<std::string> packed = crypt::unseal(crypt::Method::kAesGcm, key, uid + id, sealed);
+  if (!packed) return Error(Reason::kInvalid, "the stored release is damaged, or was encrypted with another key");
+  return Release::decode(TRY(http::gunzip(*packed, kLargestRelease)));
 }
 
 void ReleaseStore::keep_releases(const std::string& uid, const std::vector<std::string>& ids) {

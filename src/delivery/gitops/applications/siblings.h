@@ -15,6 +15,8 @@ namespace skerry::gitops {
 
 // Null if the object was not found. Other errors stay errors.
 Result<Json> value_if_there(const Result<api::ObjectPtr>& found);
+// The request may succeed later, so the error says nothing about the objects.
+inline bool is_server_failure(const Error& error) { return error.http_code() >= 500 || error.http_code() == 429; }
 
 // On a Source: how the revision ends that it has, or is about to be supplied with. Who supplies several as one change
 // writes it on all of them first.

@@ -169,6 +169,11 @@ bool needs_secrets_for_claims(client::Client& client, Account& account, const st
   return facts.has_own_claim || facts.has_other_claim;
 }
 
+bool may_have_claims_in(Account& account, const std::string& ns) {
+  const Result<api::List> claims = account.client().list(api::kPersistentVolumeClaims, ns);
+  return !claims || std::ranges::any_of(claims->items, [](const auto& claim) { return !claim->meta().deleting; });
+}
+
 bool may_stay_with_claim(const Json& object) {
   return is_restorable_secret(object) && annotation_in(object, "skerry.io/prune") != "true";
 }

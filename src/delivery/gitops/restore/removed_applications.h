@@ -20,6 +20,8 @@ WayToReturn way_to_return(const ReturnFacts& facts);
 // the passwords of that data.
 bool needs_secrets_for_claims(client::Client& client, Account& account, const std::string& application,
                               const Release& release);
+// Takes its place if the release's file is lost: any claim in a Secret's namespace may then be one that needs it.
+bool may_have_claims_in(Account& account, const std::string& ns);
 
 bool may_stay_with_claim(const Json& object);
 inline constexpr char kStaysWithClaim[] = " stays, because it may have the password of a claim that stays";
