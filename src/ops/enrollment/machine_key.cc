@@ -83,7 +83,9 @@ bool has_machine_key(const std::string& directory) { return os::exists(directory
 Result<MachineKey> load_machine_key(const std::string& directory, const Facts& hardware, const std::string& tpm,
                                     Random& random) {
   const std::string path = directory + kMachineKeyFile;
-  const Json stored = json::parse_json(os::read_checked(path).value_or("")).value_or(Json());
+  const Result<std::string> text = os::read_checked(path);
+  if (!text && text.error().is(Reason::kInternalError)) return text.error();
+  const Json stored = json::parse_json(text.value_or("")).value_or(Json());
   MachineKey key{base64_decode(json::str(stored, "key")).value_or(""), json::boolean(stored, "sealed")};
   if (key.is_sealed) key.secret = with_retries(identity::unseal_from_tpm, tpm, key.secret).value_or("");
   const std::vector<std::string> macs = json::strings(json::find(stored, "macs"));

@@ -6,6 +6,7 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/tree/tree.h"
 
 namespace skerry::fleet {
@@ -82,10 +83,10 @@ std::string HubIdentity::encode() const {
 }
 
 Result<HubIdentity> HubIdentity::open(const std::string& server_dir) {
-  if (const std::string file = server_dir + kHubIdentityFile; os::exists(file)) {
+  if (const std::string file = server_dir + kHubIdentityFile; TRY(os::is_present(file))) {
     const std::string text = TRY(auth::read_secret_file(file));
     auto identity = parse(text);
-    if (!identity) identity.error().message = file + ": " + identity.error().message;
+    if (!identity) return Error(Reason::kGone, file + ": " + identity.error().message);
     return identity;
   }
   HubKeys keys;
@@ -104,11 +105,17 @@ Status HubIdentity::save(const std::string& server_dir) const {
 }
 
 bool HubIdentity::exists(const std::string& server_dir) {
-  return has_hub_key_files(server_dir) || os::exists(server_dir + "/hub");
+  // A user who may not read the directory is not on a hub, as far as commands are concerned.
+  return os::exists(server_dir + kHubSigningKey) || os::exists(server_dir + kHubIdentityFile) ||
+         os::exists(server_dir + "/hub");
+}
+
+bool has_hub_identity_file(const std::string& server_dir) {
+  return os::is_present(server_dir + kHubIdentityFile).value_or(true);
 }
 
 bool has_hub_key_files(const std::string& server_dir) {
-  return os::exists(server_dir + kHubSigningKey) || os::exists(server_dir + kHubIdentityFile);
+  return os::is_present(server_dir + kHubSigningKey).value_or(true) || has_hub_identity_file(server_dir);
 }
 
 Result<HubIdentity> HubIdentity::with_next_keys() const {

@@ -48,5 +48,6 @@ struct HubIdentity {
 
 // Whether this server has keys on its own disk.
 bool has_hub_key_files(const std::string& server_dir);
+bool has_hub_identity_file(const std::string& server_dir);
 
 }  // namespace skerry::fleet

@@ -3,7 +3,11 @@
 #include <doctest/doctest.h>
 
 #include "delivery/fleet/hub/key_rotation.h"
+#include "delivery/fleet/hub/keyring.h"
+#include "delivery/fleet/replication/secret_data.h"
 #include "lib/base/testing/temp_dir.h"
+#include "lib/base/testing/unreadable.h"
+#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 
 namespace skerry::fleet::identity_test {
@@ -56,6 +60,38 @@ TEST_CASE("hub keys: the files of older versions always hold the keys in use") {
   CHECK((second.supersedes(first) && !first.supersedes(second) && !second.supersedes(new_identity())));
   REQUIRE(os::remove_file(dir.path() + "/tls/hub-identity.json"));
   CHECK(card_id(HubIdentity::open(dir.path()).value().card) == card_id(second.card));
+}
+
+TEST_CASE("hub keys: a restored Secret does not replace later keys that cannot be read") {
+  struct OneSecret final : client::Client {
+    Json secret = {{"metadata", {{"name", kHubIdentitySecret}, {"resourceVersion", "1"}}}};
+    Result<api::Response> send(api::Request) override {
+      return api::Response{200, api::Object::from_json(secret), {}, {}};
+    }
+    Result<std::unique_ptr<api::Watch>> watch(api::Request, api::WatchHandler) override {
+      return internal_error("the keyring does not watch");
+    }
+  } client;
+  const test_support::TempDir dir;
+  const HubIdentity first = new_identity(), second = rotated(first);
+  set_secret_value(client.secret, "identity.json", first.encode());
+  REQUIRE(os::make_dirs(dir / "tls"));
+  REQUIRE(second.save(dir.path()));
+  HubKeyring keyring(client, dir.path(), true);
+  {
+    const test_support::Unreadable fault(dir / "tls/hub-identity.json");
+    CHECK_FALSE(keyring.load());
+  }
+  {
+    const test_support::Unreadable fault(dir / "tls");
+    CHECK_FALSE(keyring.load());
+    CHECK_FALSE(HubIdentity::exists(dir.path()));
+  }
+  REQUIRE(keyring.load());
+  CHECK(keyring.current()->card == second.card);
+  REQUIRE(os::remove_checked(dir / "tls/hub-identity.json"));
+  REQUIRE(os::write_file_atomic(dir / "tls/hub-identity.json", "damaged"));
+  CHECK(keyring.load());
 }
 
 TEST_CASE("hub keys: the status names each site that lacks the new keys, and why") {

@@ -17,6 +17,8 @@ Result<HubIdentity> newest_identity(const Json& secret, const std::string& serve
     return internal_error(std::string("the Secret ") + kHubIdentitySecret + " is corrupt: " + stored.error().message);
   if (!has_hub_key_files(server_dir)) return stored;
   auto own = HubIdentity::open(server_dir);
+  // Only hub-identity.json can have later keys. The Secret may replace it if it is damaged, but not if a read fails.
+  if (!own && own.error().is(Reason::kInternalError) && has_hub_identity_file(server_dir)) return own;
   return own && own->supersedes(*stored) ? own : stored;
 }
 

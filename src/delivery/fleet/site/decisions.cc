@@ -23,6 +23,13 @@ bool has_only_suspended_jobs(const Json& status) {
 
 }  // namespace
 
+Delay hold_in(const Result<api::ObjectPtr>& config_map, WallTime now) {
+  constexpr seconds kReadAgain{5};
+  if (config_map) return own_hold(json::find((*config_map)->json(), "data"), now);
+  if (config_map.error().is(Reason::kNotFound)) return {};
+  return {"the site cannot read whether it has a hold: " + config_map.error().message, now + kReadAgain};
+}
+
 Delay own_hold(const Json& data, WallTime now) {
   const std::string reason = json::str(data, "reason");
   const auto until = parse_rfc3339(json::str(data, "until"));

@@ -16,20 +16,22 @@ constexpr char kSiteKeyFile[] = "key", kFirstCardFile[] = "hub.json", kHubStateF
 constexpr const char* kRegistrationFiles[] = {kSiteKeyFile, kFirstCardFile, kHubStateFile};
 constexpr char kSettingsKey[] = "settings", kServersKey[] = "servers";
 
-// Empty if there is none. The key's file ends with a newline, and its value in the Secret does not.
-std::string read_registration_file(const std::string& directory, const std::string& name) {
-  return std::string(trim(auth::read_secret_file(directory + "/" + name).value_or("")));
+// Empty if it is absent or damaged. The key's file ends with a newline, and its value in the Secret does not.
+Result<std::string> read_registration_file(const std::string& directory, const std::string& name) {
+  const Result<std::string> text = auth::read_secret_file(directory + "/" + name);
+  if (!text && text.error().is(Reason::kInternalError)) return text.error();
+  return std::string(trim(text.value_or("")));
 }
 
 Status write_registration_file(const std::string& directory, const std::string& name, const std::string& content) {
-  if (read_registration_file(directory, name) == content) return {};
+  if (read_registration_file(directory, name).value_or("") == content) return {};
   TRY(os::make_dirs(directory, 0700));
   return auth::write_secret_file(directory + "/" + name, name == kSiteKeyFile ? content + "\n" : content);
 }
 
 void add_missing_files(Json& secret, const std::string& directory) {
   for (const char* name : kRegistrationFiles)
-    if (const std::string own = read_registration_file(directory, name);
+    if (const std::string own = read_registration_file(directory, name).value_or("");
         !own.empty() && secret_value(secret, name).empty())
       set_secret_value(secret, name, own);
 }
@@ -38,21 +40,23 @@ std::vector<std::string> list_in_secret(const Json& secret, const char* key) {
   return json::strings(json::parse_json(secret_value(secret, key)).value_or(Json()));
 }
 
-Json read_hub_state(const std::string& directory) {
-  Json state = json::parse_json(read_registration_file(directory, kHubStateFile)).value_or(Json());
+Result<Json> read_hub_state(const std::string& directory, const std::string& first_card) {
+  Json state = json::parse_json(TRY(read_registration_file(directory, kHubStateFile))).value_or(Json());
   // An older version may have moved the site to another hub.
-  return json::str(state, "firstCard") == tree::digest_of(read_registration_file(directory, kFirstCardFile)) ? state
-                                                                                                             : Json();
+  return json::str(state, "firstCard") == tree::digest_of(first_card) ? state : Json();
+}
+
+KnownHub known_hub_in(const Json& state, const std::string& first_card) {
+  return {.trusted = {json::str(state, "current", first_card), json::str(state, "next")},
+          .addresses = json::strings(json::find(state, "addresses")),
+          .is_replicated = json::boolean(state, "replicated")};
 }
 
 }  // namespace
 
 KnownHub read_known_hub(const std::string& directory) {
-  const Json state = read_hub_state(directory);
-  return {.trusted = {json::str(state, "current", read_registration_file(directory, kFirstCardFile)),
-                      json::str(state, "next")},
-          .addresses = json::strings(json::find(state, "addresses")),
-          .is_replicated = json::boolean(state, "replicated")};
+  const std::string first_card = read_registration_file(directory, kFirstCardFile).value_or("");
+  return known_hub_in(read_hub_state(directory, first_card).value_or(Json()), first_card);
 }
 
 Status Registration::load() {
@@ -66,9 +70,11 @@ Status Registration::load() {
   add_missing_files(completed, directory_);
   if (is_stored_object(stored) && completed != stored) TRY(write_back(client_, api::kSecrets, completed));
 
-  first_card_ = read_registration_file(directory_, kFirstCardFile);
-  other_pin_ = json::str(read_hub_state(directory_), "pin");
-  hub_ = read_known_hub(directory_);
+  const std::string first_card = TRY(read_registration_file(directory_, kFirstCardFile));
+  const Json state = TRY(read_hub_state(directory_, first_card));
+  first_card_ = first_card;
+  other_pin_ = json::str(state, "pin");
+  hub_ = known_hub_in(state, first_card);
   return {};
 }
 

@@ -200,7 +200,7 @@ Result<client::Outcome> RunningSite::reconcile(const client::Key& key) {
 
 client::Outcome RunningSite::install() {
   const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
-  const Delay hold = said ? own_hold(json::find((*said)->json(), "data"), clock_.now()) : Delay();
+  const Delay hold = hold_in(said, clock_.now());
   const Result<Delay> delay = take_next(hold);
   const Result<Json> running = run_taken();
   hub_link_.end_loading();
@@ -236,6 +236,7 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
   const std::lock_guard lock(roots_);
   const auto next = store_.root(kNextTree), taken = store_.root(kTakenTree);
   if (!next) return Delay();
+  if (!taken && !taken.error().is(Reason::kNotFound)) return taken.error();
   const Order order = order_in(next);
   if (order.tree != order_in(taken).tree) {
     const tree::Tree whole = TRY(store_.load(next->digest));
@@ -255,6 +256,7 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
 Status RunningSite::take(const Order& order, const tree::Tree& whole) {
   const auto taken = store_.root(kTakenTree);
   const auto former = taken ? store_.load(taken->digest) : taken.error();
+  if (!former && former.error().is(Reason::kInternalError)) return former.error();  // A rollback needs it.
   const Order last = order_in(taken);
   const std::string note = note_with_history(order, taken, order_in(store_.root(kFormerTree)), finished_);
   if (former) TRY(store_.set_root(kFormerTree, *former, taken->note));
