@@ -135,7 +135,7 @@ Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const
     if (const Status guarded = upgrade::guard_data_in_os_update(host_to_update(options, layout), SystemClock().now());
         !guarded)
       LOG_WARN("upgrade", "the data cannot be rolled back with this OS update: " << guarded.error().message);
-  const auto record = upgrade::read_record(layout.upgrade_dir());
+  const auto record = TRY(upgrade::read_record_at_start(layout.upgrade_dir()));
   if (record && !upgrade::is_over(record->phase) && !upgrade::is_on_trial()) {
     os::block_signals();
     os::notify_service_manager("READY=1\nSTATUS=trying Skerry " + record->to);

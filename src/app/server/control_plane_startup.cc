@@ -200,7 +200,7 @@ struct ControlPlaneProcess::Startup {
   Status open_datastore() {
     p->cluster_options_ = cluster_options(options);
     TRY(recover_from_restore(p->cluster_options_, layout));
-    kind = store_kind(p->cluster_options_, layout);
+    kind = TRY(checked_store_kind(p->cluster_options_, layout));
     TRY(check_among_servers(p->cluster_options_, kind));
     alone = kind == StoreKind::kSqlite;
     p->cluster_ = TRY(cluster_config(options));

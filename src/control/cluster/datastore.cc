@@ -2,25 +2,38 @@
 
 #include "control/cluster/datastore_move.h"
 #include "control/cluster/etcd_datastore.h"
+#include "control/cluster/member_files.h"
 #include "control/cluster/membership.h"
 #include "control/cluster/restored_volumes.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/memory_limit.h"
 #include "store/store/sqlite_store.h"
 
 namespace skerry::app {
+namespace {
 
-bool is_member(const Layout& layout) { return os::exists(member_dir(layout) + "/member.json"); }
+bool is_raft_wanted(const ClusterOptions& options) {
+  return options.cluster_init || options.cluster_reset || !options.server.empty();
+}
+
+}  // namespace
+
+bool is_member(const Layout& layout) { return os::exists(member_note_file(layout)); }
+
+Result<StoreKind> checked_store_kind(const ClusterOptions& options, const Layout& layout) {
+  if (!options.etcd.endpoints.empty() || TRY(os::is_present(etcd_settings_file(layout)))) return StoreKind::kEtcd;
+  return is_raft_wanted(options) || TRY(os::is_present(member_note_file(layout))) ? StoreKind::kRaft
+                                                                                  : StoreKind::kSqlite;
+}
 
 StoreKind store_kind(const ClusterOptions& options, const Layout& layout) {
-  if (!options.etcd.endpoints.empty() || os::exists(etcd_settings_file(layout))) return StoreKind::kEtcd;
-  const bool wanted = options.cluster_init || options.cluster_reset || !options.server.empty();
-  return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
+  return checked_store_kind(options, layout).value_or(is_raft_wanted(options) ? StoreKind::kRaft : StoreKind::kSqlite);
 }
 
 Status prepare_datastore(const DatastoreParts& parts) {
   TRY(check_not_moving(parts.layout));
-  const StoreKind kind = store_kind(parts.options, parts.layout);
+  const StoreKind kind = TRY(checked_store_kind(parts.options, parts.layout));
   // A Raft member gets what it lacks from the others, unless it is reset or alone.
   if (parts.options.accept_data_loss && !is_member(parts.layout) && parts.options.server.empty() &&
       os::is_directory(parts.layout.server_dir()))
@@ -36,7 +49,7 @@ Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Ciphe
   if (file.limit_bytes == 0) file.limit_bytes = static_cast<int64_t>(os::memory_limit() / 4);
   file.accept_loss = parts.options.accept_data_loss;
   file.cipher = cipher;
-  switch (store_kind(parts.options, parts.layout)) {
+  switch (TRY(checked_store_kind(parts.options, parts.layout))) {
     case StoreKind::kSqlite:
       return Datastore{nullptr, TRY(store::open_sqlite_store(file, parts.clock))};
     case StoreKind::kRaft: {

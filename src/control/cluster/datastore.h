@@ -27,6 +27,8 @@ inline std::string member_dir(const Layout& layout) { return layout.server_dir()
 // Is or was this server a member of several? Also where it does not run.
 bool is_member(const Layout& layout);
 StoreKind store_kind(const ClusterOptions& options, const Layout& layout);
+// For opening it. Fails if the data directory cannot be examined, so that a member's replica is never used alone.
+Result<StoreKind> checked_store_kind(const ClusterOptions& options, const Layout& layout);
 
 struct DatastoreParts {
   const ClusterOptions& options;

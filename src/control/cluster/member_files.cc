@@ -6,6 +6,7 @@
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/set_aside.h"
 #include "store/raft_transport/credentials.h"
 
@@ -14,15 +15,14 @@ namespace {
 
 constexpr std::string_view kStageNames[] = {"", "founds", "joins", "member", "resets", "removed"};
 
-std::string member_note_file(const Layout& layout) { return member_dir(layout) + "/member.json"; }
-
 }  // namespace
 
+std::string member_note_file(const Layout& layout) { return member_dir(layout) + "/member.json"; }
 std::string raft_dir(const Layout& layout) { return member_dir(layout) + "/raft"; }
 
 Result<MemberNote> read_member_note(const Layout& layout) {
   MemberNote note;
-  if (!is_member(layout)) return note;
+  if (!TRY(os::is_present(member_note_file(layout)))) return note;
   const Json kept = json::parse_json(TRY(os::read_checked(member_note_file(layout), 1 << 16))).value_or(Json());
   const auto* stage = std::find(kStageNames + 1, std::end(kStageNames), json::str(kept, "stage"));
   note.id = peers::parse_id(json::str(kept, "id"));

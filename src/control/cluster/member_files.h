@@ -10,6 +10,7 @@
 
 namespace skerry::app {
 
+std::string member_note_file(const Layout& layout);
 std::string raft_dir(const Layout& layout);
 
 // MemberNote::about of a member that has refused to follow its leader (store/raft/divergence.h).

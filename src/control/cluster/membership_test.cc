@@ -2,12 +2,25 @@
 
 #include <doctest/doctest.h>
 
+#include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/shared_files.h"
+#include "lib/base/testing/temp_dir.h"
+#include "lib/base/testing/unreadable.h"
 
 namespace skerry::app {
 namespace {
+
+TEST_CASE("members: a server that cannot examine its directory is not taken for a new or single one") {
+  const test_support::TempDir directory;
+  const Layout layout{directory.path(), directory / "run", ""};
+  REQUIRE(write_member_note(layout, {MemberNote::Stage::kMember, 7, "", false}));
+  CHECK(checked_store_kind({}, layout).value() == StoreKind::kRaft);
+  const test_support::Unreadable fault(member_dir(layout));
+  CHECK_FALSE(read_member_note(layout));
+  CHECK_FALSE(checked_store_kind({}, layout));
+}
 
 TEST_CASE("members: a token that nodes have never becomes the servers', nor the other way round") {
   const struct {

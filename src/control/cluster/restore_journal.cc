@@ -12,6 +12,7 @@
 #include "lib/base/log.h"
 #include "lib/json/json.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/set_aside.h"
 #include "store/store/plain_copy.h"
 #include "store/store/restore_steps.h"
@@ -74,7 +75,7 @@ Status install_restored_store(const ClusterOptions& options, const Layout& layou
     return begin_anew(layout);
   }
   // Once etcd is open, other servers may write to it, so the draft must be gone by then.
-  if (os::exists(draft)) {
+  if (TRY(os::is_present(draft))) {
     TRY(load_into_etcd(options, layout, draft, journal.revision, journal.snapshot));
     TRY(os::remove_file(draft));
   }

@@ -6,6 +6,7 @@
 #include "lib/os/checked_file.h"
 #include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 
 namespace skerry::app {
 namespace {
@@ -24,7 +25,7 @@ Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Cluster
   made->layout_ = layout;
   made->snapshot_dir_ =
       options.snapshots.directory.empty() ? layout.server_dir() + "/snapshots" : options.snapshots.directory;
-  if (made->own_ && !os::exists(made->file_)) {
+  if (made->own_ && !TRY(os::is_present(made->file_))) {
     if (!options.secrets_encryption) return made;
     const crypt::Keyring first(std::vector<crypt::Rule>{first_keys(random)});
     TRY(os::write_checked(made->file_, first.text(), 0600));

@@ -3,13 +3,26 @@
 #include <doctest/doctest.h>
 
 #include "lib/base/testing/temp_dir.h"
+#include "lib/base/testing/unreadable.h"
 #include "lib/os/files.h"
 #include "ops/upgrade/os_record.h"
 #include "ops/upgrade/os_status.h"
 #include "ops/upgrade/record.h"
+#include "ops/upgrade/trial.h"
 
 namespace skerry::upgrade {
 namespace {
+
+TEST_CASE("upgrade: an unreadable record stops the start only while a rollback may be unfinished") {
+  const test_support::TempDir dir;
+  Machine machine;
+  machine.dir = dir.path();
+  REQUIRE(write_record(dir.path(), {.phase = Phase::kRestoring}));
+  const test_support::Unreadable fault(dir / "record.json");
+  CHECK(carry_on(machine, {}).value() == Sequel::kServe);
+  REQUIRE(os::make_dirs(dir / "saved"));
+  CHECK_FALSE(carry_on(machine, {}));
+}
 
 TEST_CASE("os data: the old Skerry finds the copy after a fallback") {
   const test_support::TempDir dir;

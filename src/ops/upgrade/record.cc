@@ -20,8 +20,12 @@ std::string record_file(const std::string& dir) { return dir + "/record.json"; }
 
 std::string_view name_of(Phase phase) { return kPhases[static_cast<size_t>(phase)]; }
 
-std::optional<Record> read_record(const std::string& dir) {
+std::optional<Record> read_record(const std::string& dir) { return read_record_at_start(dir).value_or(std::nullopt); }
+
+Result<std::optional<Record>> read_record_at_start(const std::string& dir) {
   const auto text = os::read_file(record_file(dir), 1 << 20);
+  if (!text && text.error().is(Reason::kInternalError) && os::exists(dir + "/saved"))
+    return internal_error("cannot tell whether the rollback of an upgrade is unfinished: " + text.error().message);
   if (!text) return std::nullopt;
   const Json kept = json::parse_json(*text).value_or(Json());
   const auto phase = std::ranges::find(kPhases, json::str(kept, "phase"));

@@ -40,6 +40,8 @@ struct Record {
 
 // Nothing where there is none, or it cannot be read: then the executable that is installed serves.
 std::optional<Record> read_record(const std::string& dir);
+// The same, but a read error counts while data are saved for a rollback, which may have replaced half of the files.
+Result<std::optional<Record>> read_record_at_start(const std::string& dir);
 Status write_record(const std::string& dir, const Record& record);
 Status remove_record(const std::string& dir);
 bool is_staged(const std::string& dir);

@@ -215,7 +215,7 @@ bool is_on_trial() { return std::getenv(kJudgeVariable) != nullptr; }
 
 Result<Sequel> carry_on(const Machine& machine, const std::vector<std::string>& argv) {
   const os::Fd lock = TRY(lock_upgrades(machine.dir));
-  auto record = read_record(machine.dir);
+  auto record = TRY(read_record_at_start(machine.dir));
   if (!record || is_over(record->phase)) return Sequel::kServe;
   if (const pid_t other = machine.running(); other != 0) {
     if (record->phase == Phase::kStaged)

@@ -142,6 +142,12 @@ s.process.wait(30)
 said = s.tail()
 check("is encrypted with the aesgcm key" in said and keys in said, "without its keys a server does not start, and says why: " + said[-300:])
 os.rename(keys + "-lost", keys)
+with open(keys) as f:
+    before = f.read()
+failed = sh("strace", "-f", "-qq", "-o", "/dev/null", "-P", keys, "-e", "trace=newfstatat", "-e", "inject=newfstatat:error=EIO",
+            *s.argv, "--secrets-encryption", check=False, timeout=60)
+with open(keys) as f:
+    check(f.read() == before and keys in failed.stderr, "keys that cannot be examined are not replaced: " + failed.stderr[-300:])
 s.start()
 check(all_there()[0], "with them it does")
 s.stop()
