@@ -30,18 +30,23 @@ bool is_generated_kubeconfig_line(std::string_view line) {
 }  // namespace
 
 InstalledFiles::InstalledFiles(std::string record) : record_(std::move(record)) {
-  const std::string text = os::read_file(record_, kLargestRecord).value_or("");
+  const Result<std::string> read = os::read_file(record_, kLargestRecord);
+  is_unreadable_ = !read && read.error().is(Reason::kInternalError);
+  const std::string text = read.value_or("");
   for (const std::string_view line : split(text, '\n'))
     if (line.size() > kSumLength + 2) sums_[std::string(line.substr(kSumLength + 2))] = line.substr(0, kSumLength);
 }
 
 InstalledFiles::Author InstalledFiles::author_of(const std::string& path, std::string_view content) const {
+  if (is_unreadable_ && has_install_mark(content)) return Author::kEditedByUser;
   const auto entry = sums_.find(path);
   if (entry == sums_.end()) return has_install_mark(content) ? Author::kSkerry : Author::kUser;
   return entry->second == auth::sha256_hex(content) ? Author::kSkerry : Author::kEditedByUser;
 }
 
 Status InstalledFiles::forget_removed() {
+  if (is_unreadable_)
+    return internal_error(record_ + " cannot be read, so the files that it lists were taken for edited");
   if (std::erase_if(sums_, [](const auto& entry) { return !os::exists(entry.first); }) == 0) return {};
   if (sums_.empty()) return os::remove_file(record_);
   std::string text;

@@ -16,7 +16,7 @@ class InstalledFiles {
  public:
   enum class Author { kSkerry, kEditedByUser, kUser };
 
-  // A record that is missing or unreadable has no entries.
+  // A missing record has no entries. If it is unreadable, no file counts as unedited.
   explicit InstalledFiles(std::string record = "/etc/skerry/installed.sha256");
 
   Author author_of(const std::string& path, std::string_view content) const;
@@ -26,6 +26,7 @@ class InstalledFiles {
  private:
   const std::string record_;
   std::map<std::string, std::string> sums_;  // by path
+  bool is_unreadable_ = false;
 };
 
 // install.sh writes config.yaml once, always with the same text, so that file needs no entry.

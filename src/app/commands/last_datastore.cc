@@ -10,6 +10,7 @@
 #include "control/cluster/member_files.h"
 #include "kube/departure/datastore.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/set_aside.h"
 #include "store/raft/log_files.h"
 #include "store/store/plain_copy.h"
@@ -39,9 +40,11 @@ bool may_have_agents_or_sites(const Layout& layout, const DatastoreEvidence& evi
 }
 
 bool is_last_datastore(const Layout& layout, const DatastoreEvidence& evidence) {
-  if (!os::exists(state_file(layout)) || os::exists(etcd_settings_file(layout))) return false;
-  if (is_member(layout)) {
-    const MemberNote note = read_member_note(layout).value_or(MemberNote());
+  if (!os::is_present(state_file(layout)).value_or(true) || os::exists(etcd_settings_file(layout))) return false;
+  const Result<MemberNote> read = read_member_note(layout);
+  if (!read && read.error().is(Reason::kInternalError)) return true;
+  if (!read || read->stage != MemberNote::Stage::kNone) {
+    const MemberNote note = read.value_or(MemberNote());
     if (note.stage == MemberNote::Stage::kRemoved) return note.about == kDiverged;
     if (may_have_other_servers(layout)) return !evidence.has_current_peer;
   }

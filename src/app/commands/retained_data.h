@@ -19,6 +19,6 @@ struct RetainedData {
 };
 
 // Reads only the disk, so it works while Skerry is stopped.
-std::vector<RetainedData> find_retained_data(const Salvaged& settings);
+Result<std::vector<RetainedData>> find_retained_data(const Salvaged& settings);
 
 }  // namespace skerry::app

@@ -24,6 +24,7 @@
 #include "control/cluster/member_files.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/mounts.h"
 #include "lib/os/process.h"
 #include "lib/os/tools.h"
@@ -64,15 +65,23 @@ constexpr const char* kDataEntries[] = {"server",
 constexpr std::string_view kUserDirectories[] = {"server/manifests", "server/static", "agent/pod-manifests"};
 constexpr const char* kRunEntries[] = {"disk-key", "netns", "s", "c", "crun", "bpf", "ready", "api.sock"};
 
+// Empty if the path is a link to nothing.
+Result<fs::path> resolved(const fs::path& path) {
+  std::error_code ec;
+  fs::path real = fs::canonical(path, ec);
+  if (ec && ec.value() != ENOENT && ec.value() != ENOTDIR) return errno_error("resolve " + path.string(), ec.value());
+  return real;
+}
+
 class Removal {
  public:
   explicit Removal(Complaints& complaints) : complaints_(complaints) {}
 
   // From now on, directory() and entries() leave it in place.
-  void retain(const RetainedData& data) {
-    std::error_code ec;
-    retained_.push_back(fs::canonical(data.directory, ec));
+  Status retain(const RetainedData& data) {
+    retained_.push_back(TRY(resolved(data.directory)));
     std::cout << "kept " << data.directory.string() << ": " << data.description << std::endl;
+    return {};
   }
   // A file or a tree, said so. Never crosses into another file system: what is still mounted there is not ours to
   // delete.
@@ -103,6 +112,10 @@ class Removal {
   // A unit or an init script cannot stay in its place, or the service would remain. An edited one is saved first.
   void service_file(const std::string& path) {
     const auto text = os::read_file(path, kMaxScript);
+    if (!text && text.error().is(Reason::kInternalError)) {
+      has_left_service_file_ = true;
+      return complaints_.add(Status(text.error()));
+    }
     if (text && installed_.author_of(path, *text) != InstalledFiles::Author::kSkerry) {
       const std::string stem = "/etc/skerry/" + fs::path(path).filename().string() + ".saved";
       std::string copy = stem;
@@ -114,6 +127,7 @@ class Removal {
     }
     tree(path);
   }
+  bool has_left_service_file() const { return has_left_service_file_; }
   void record() { complaints_.add(installed_.forget_removed()); }
   // `entries` of a folder, and the folder itself if nothing else is in it.
   template <class Entries>
@@ -143,20 +157,19 @@ class Removal {
 
  private:
   bool holds_retained(const fs::path& path) const {
-    std::error_code ec;
-    const fs::path real = fs::canonical(path, ec);
-    return !ec && std::ranges::any_of(retained_, [&](const fs::path& kept) {
-      return (kept / "").string().starts_with((real / "").string());
+    const Result<fs::path> real = resolved(path);
+    return std::ranges::any_of(retained_, [&](const fs::path& kept) {
+      return !real || (!real->empty() && (kept / "").string().starts_with((*real / "").string()));
     });
   }
 
-  // The names of those that are not empty.
+  // The names of those that are not known to be empty.
   static std::set<std::string> user_directories_in(const std::string& dir, std::string_view entry) {
     std::set<std::string> names;
     for (const fs::path relative : kUserDirectories) {
       if (relative.parent_path() != entry) continue;
-      const auto files = os::list_directory(dir / relative);
-      if (!files || files->empty()) continue;
+      const auto files = os::list_if_present(dir / relative);
+      if (files && files->empty()) continue;
       std::cout << "kept " << (dir / relative).string() << ": not written by Skerry" << std::endl;
       names.insert(relative.filename());
     }
@@ -168,9 +181,9 @@ class Removal {
   Status remove_or_empty(const std::string& path, const std::set<std::string>& kept = {}) const {
     std::error_code ec;
     const bool link = fs::is_symlink(path, ec);
-    if (!os::is_directory(path) || (!link && !os::is_mount_point(path) && kept.empty() && !holds_retained(path)))
+    if (kept.empty() && !holds_retained(path) && (!os::is_directory(path) || (!link && !os::is_mount_point(path))))
       return os::remove_tree(path);
-    const fs::path target = fs::canonical(path, ec);
+    const fs::path target = TRY(resolved(path));
     if (std::ranges::count(retained_, target) > 0) return {};
     // A link to a directory of another name, such as the root of a disk, may lead to other people's files.
     if (link && target.filename() != fs::path(path).filename()) {
@@ -188,6 +201,7 @@ class Removal {
   }
 
   Complaints& complaints_;
+  bool has_left_service_file_ = false;
   InstalledFiles installed_;
   std::vector<fs::path> retained_;
 };
@@ -306,6 +320,14 @@ Status load_target_options(Options& options, const Target& target, const Args& a
                                  : options.load(target.services[0].args, target.services[0].environment);
 }
 
+// Removes nothing unless it is known what has to stay.
+Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, Removal& remove) {
+  if (const auto in_place = keep_last_datastore(settings.layout, evidence)) TRY(remove.retain(*in_place));
+  for (const RetainedData& data : TRY(find_retained_data(settings))) TRY(remove.retain(data));
+  remove.entries(settings.layout.data_dir, kDataEntries);
+  return {};
+}
+
 int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses) {
   Complaints complaints;
   Removal remove(complaints);
@@ -331,9 +353,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (!is_clone && is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
-    if (const auto in_place = keep_last_datastore(layout, evidence)) remove.retain(*in_place);
-    for (const RetainedData& data : find_retained_data(target.settings)) remove.retain(data);
-    remove.entries(layout.data_dir, kDataEntries);
+    complaints.add(remove_data(target.settings, evidence, remove));
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);
   }
@@ -364,6 +384,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (os::exists(service.executable)) executable = service.executable;
     remove_witness(service, remove, complaints);
   }
+  if (remove.has_left_service_file()) return finish("uninstall", complaints);  // Another try needs the executable.
   const bool others_stay = !found.others.empty() || !witnesses.others.empty();
   if (!witnesses.selected.empty() && !others_stay) {
     for (const char* name : kReleaseFiles) remove.marked(fs::path("/etc/skerry") / name);

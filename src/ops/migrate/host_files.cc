@@ -15,6 +15,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/durable.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/links.h"
 #include "lib/os/mounts.h"
 #include "lib/os/set_aside.h"
@@ -44,12 +45,6 @@ constexpr std::pair<const char*, const char*> kGeneratedFiles[] = {
 constexpr size_t kDigestLength = 64;
 constexpr char kEmptyDirPlugin[] = "/volumes/kubernetes.io~empty-dir";
 
-// A directory that cannot be read is an error, so that it is not taken for an empty one.
-Result<std::vector<std::string>> names_in(const std::string& directory) {
-  if (!os::exists(directory)) return std::vector<std::string>();
-  return os::list_directory(directory);
-}
-
 bool is_link(const std::string& path) {
   std::error_code error;
   return fs::is_symlink(path, error);
@@ -70,7 +65,7 @@ Status copy_private_file(const std::string& from, const std::string& to) {
 }
 
 Status copy_entries(const std::string& from, const std::string& to, std::span<const std::string_view> except = {}) {
-  for (const std::string& name : TRY(names_in(from))) {
+  for (const std::string& name : TRY(os::list_if_present(from))) {
     if (std::ranges::count(except, name) > 0) continue;
     TRY(os::make_dirs(to, 0700));
     TRY(os::run_tool({"cp", "-a", from + "/" + name, to + "/"}));
@@ -89,7 +84,8 @@ Status copy_cluster_keys(const Record& record) {
     for (const char* suffix : {".key", ".crt"}) TRY(copy_private_file(from + ca + suffix, to + ca + suffix));
   TRY(copy_private_file(from + "/tls/service.key", to + "/tls/service.key"));
   const std::string servers = TRY(token_secret_in(from + "/token"));
-  const std::string agents = os::exists(from + "/agent-token") ? TRY(token_secret_in(from + "/agent-token")) : servers;
+  const std::string agents =
+      TRY(os::is_present(from + "/agent-token")) ? TRY(token_secret_in(from + "/agent-token")) : servers;
   if (agents != servers || json::boolean(record.settings, "cluster-init"))
     TRY(auth::write_secret_file(to + "/server-token", servers + "\n"));
   return auth::write_secret_file(record.layout().token_file(), agents + "\n");
@@ -98,7 +94,8 @@ Status copy_cluster_keys(const Record& record) {
 // If both exist, a copy between file systems was complete, and only the removal of the source is left.
 Status move_tree(const std::string& from, const std::string& to) {
   const std::string partial = to + "..partial", moved = from + "..moved";
-  if (os::exists(from) && !os::exists(to)) {
+  const bool has_source = TRY(os::is_present(from));
+  if (has_source && !TRY(os::is_present(to))) {
     TRY(os::make_dirs(fs::path(to).parent_path(), 0750));
     if (::rename(from.c_str(), to.c_str()) == 0) return {};
     if (errno != EXDEV) return errno_error("moving " + from, errno);
@@ -112,13 +109,13 @@ Status move_tree(const std::string& from, const std::string& to) {
     TRY(os::sync_folder_of(to));
   }
   TRY(os::remove_tree(moved));
-  if (os::exists(from)) TRY(os::rename_file(from, moved));
+  if (has_source) TRY(os::rename_file(from, moved));
   return os::remove_tree(moved);
 }
 
 // Names with two dots belong to an interrupted move_tree(). No volume has one.
 Status move_volumes_in(const std::string& from, const std::string& to) {
-  for (const std::string& name : TRY(names_in(from)))
+  for (const std::string& name : TRY(os::list_if_present(from)))
     if (name.find("..") == std::string::npos) TRY(move_tree(from + "/" + name, to + "/" + name));
   return {};
 }
@@ -146,7 +143,7 @@ Status copy_k3s_files(const Record& record) {
     TRY(copy_entries(record.k3s_dir + "/server/manifests", layout.server_dir() + "/manifests", kPackagedManifests));
     TRY(copy_entries(record.k3s_dir + "/server/static", layout.server_dir() + "/static"));
   }
-  if (const std::string registries = "/etc/rancher/k3s/registries.yaml"; os::exists(registries))
+  if (const std::string registries = "/etc/rancher/k3s/registries.yaml"; TRY(os::is_present(registries)))
     TRY(copy_private_file(registries, kRegistriesFile));
   if (record.node.empty()) return {};
   TRY(copy_entries(record.k3s_dir + "/agent/pod-manifests", layout.agent_dir() + "/pod-manifests"));
@@ -156,15 +153,15 @@ Status copy_k3s_files(const Record& record) {
 Status move_volumes_to_skerry(const Record& record) {
   const StorageMove& move = record.storage;
   if (move.renames && !is_link(move.from)) {
-    if (os::exists(move.from)) TRY(os::rename_file(move.from, move.to));
+    if (TRY(os::is_present(move.from))) TRY(os::rename_file(move.from, move.to));
     // Pods and volumes that name the former path keep working.
     if (::symlink(move.to.c_str(), move.from.c_str()) != 0) return errno_error("linking " + move.from, errno);
     log_progress("The volumes are now in " + move.to + ". Change any backup script that reads " + move.from);
   }
   const std::string kept = kept_kubelet_pods(record);
-  if (const std::string pods = record.kubelet_dir() + "/pods"; os::exists(pods) && !os::exists(kept))
+  if (const std::string pods = record.kubelet_dir() + "/pods"; TRY(os::is_present(pods)) && !TRY(os::is_present(kept)))
     TRY(os::rename_file(pods, kept));
-  for (const std::string& uid : TRY(names_in(kept)))
+  for (const std::string& uid : TRY(os::list_if_present(kept)))
     TRY(move_volumes_in(kept + "/" + uid + kEmptyDirPlugin, record.layout().agent_dir() + "/pods/" + uid + "/volumes"));
   TRY(os::make_dirs(record.layout().agent_dir(), 0700));
   TRY(os::write_file_atomic(record.layout().agent_dir() + app::kNoKubeletVolumesMarker, "", 0600));
@@ -172,8 +169,9 @@ Status move_volumes_to_skerry(const Record& record) {
 }
 
 Status move_volumes_to_k3s(const Record& record) {
-  if (const std::string kept = kept_kubelet_pods(record), pods = record.kubelet_dir() + "/pods"; os::exists(kept)) {
-    for (const std::string& uid : TRY(names_in(kept)))
+  if (const std::string kept = kept_kubelet_pods(record), pods = record.kubelet_dir() + "/pods";
+      TRY(os::is_present(kept))) {
+    for (const std::string& uid : TRY(os::list_if_present(kept)))
       if (const Status moved = move_volumes_in(record.layout().agent_dir() + "/pods/" + uid + "/volumes",
                                                kept + "/" + uid + kEmptyDirPlugin);
           !moved)
@@ -183,7 +181,7 @@ Status move_volumes_to_k3s(const Record& record) {
     TRY(os::rename_file(kept, pods));
   }
   const StorageMove& move = record.storage;
-  if (move.renames && os::exists(move.to)) {
+  if (move.renames && TRY(os::is_present(move.to))) {
     if (is_link(move.from)) TRY(os::remove_file(move.from));
     if (!os::exists(move.from)) TRY(os::rename_file(move.to, move.from));
   }
@@ -196,13 +194,16 @@ Status set_aside_skerry_state(const Record& record) {
   return os::set_aside(record.layout().agent_dir());
 }
 
-Status remove_k3s_data(const Record& record) {
-  const std::string settings = json::dump(record.settings) + os::read_file(kConfigFile).value_or("");
+Status remove_k3s_data(const Record& record, const std::string& config_file) {
+  std::string settings = json::dump(record.settings) + TRY(os::read_if_present(config_file));
+  for (const std::string& name : TRY(os::list_if_present(config_file + ".d")))
+    if (name.ends_with(".yaml") || name.ends_with(".yml"))
+      settings += TRY(os::read_if_present(config_file + ".d/" + name));
   for (const auto& [directory, names] : kGeneratedFiles) {
     // The links there lead to CNI plugins.
     if (directory == std::string_view("/data") && settings.find(record.k3s_dir + "/data") != std::string::npos)
       continue;
-    for (const std::string& name : TRY(names_in(record.k3s_dir + directory))) {
+    for (const std::string& name : TRY(os::list_if_present(record.k3s_dir + directory))) {
       const std::string path = record.k3s_dir + directory + "/" + name;
       const bool is_release =
           directory == std::string_view("/data") && name.size() == kDigestLength && os::exists(path + "/bin");

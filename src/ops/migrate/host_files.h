@@ -22,6 +22,6 @@ Status move_volumes_to_k3s(const Record& record);
 Status set_aside_skerry_state(const Record& record);
 
 // Deletes only what k3s has generated, and nothing that Skerry's settings name.
-Status remove_k3s_data(const Record& record);
+Status remove_k3s_data(const Record& record, const std::string& config_file);
 
 }  // namespace skerry::migrate

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "lib/base/testing/temp_dir.h"
+#include "lib/base/testing/unreadable.h"
 #include "lib/os/files.h"
 #include "lib/os/links.h"
 
@@ -62,6 +63,16 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: an emptyDir moves between file system
     CHECK(has("kubelet/pods/uid/volumes/kubernetes.io~empty-dir/scratch/" + name));
 }
 
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: an emptyDir that cannot be examined is not left behind") {
+  REQUIRE(os::rename_file(root + "kubelet/pods", root + "kubelet/pods.k3s"));
+  {
+    const test_support::Unreadable fault(root + "kubelet/pods.k3s/uid/volumes");
+    CHECK_FALSE(move_volumes_to_skerry(record));
+  }
+  REQUIRE(move_volumes_to_skerry(record));
+  CHECK(has("skerry/agent/pods/uid/volumes/scratch/data"));
+}
+
 TEST_CASE_FIXTURE(TestHostFiles, "migrate: a storage directory that is a link stays, and no directory is overwritten") {
   write("skerry/storage/earlier");
   CHECK(plan_storage_move(record.k3s_dir, root + "skerry").to == root + "skerry-storage");
@@ -81,7 +92,15 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: finishing keeps volumes, the user's f
         "k3s/data/shop/orders", "k3s/data/cni/multus", "k3s/server/db/snapshots/1"})
     write(path);
   record.settings["encryption-provider-config"] = root + "k3s/server/tls/service.key";
-  REQUIRE(remove_k3s_data(record));
+  write("k3s/server/token");
+  write("config.yaml.d/own.yaml");
+  REQUIRE(os::write_file_atomic(root + "config.yaml.d/own.yaml", "token-file: " + root + "k3s/server/token"));
+  {
+    const test_support::Unreadable fault(root + "config.yaml.d/own.yaml");
+    CHECK_FALSE(remove_k3s_data(record, root + "config.yaml"));
+  }
+  REQUIRE(remove_k3s_data(record, root + "config.yaml"));
+  CHECK(has("k3s/server/token"));
   CHECK(!has("k3s/server/db/state.db"));
   for (const char* path :
        {"k3s/storage/pvc-1/data", "k3s/server/tls/service.key", "k3s/server/audit.yaml", "k3s/server/tls/root-ca.key",

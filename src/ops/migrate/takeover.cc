@@ -92,7 +92,7 @@ Status finish_migration(Record& record) {
   if (leads(record)) TRY(annotate_nodes(record, Phase::kFinished, seconds(record.timeout_s)));
   log_progress("Removing k3s");
   TRY(remove_k3s_programs(record));
-  TRY(remove_k3s_data(record));
+  TRY(remove_k3s_data(record, kConfigFile));
   record.environment.clear();
   for (const char* file : {"imported.json", kExpectedHealthFile}) TRY(os::remove_file(record_path(file)));
   return enter_phase(record, Phase::kFinished);

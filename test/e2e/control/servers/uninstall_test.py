@@ -4,13 +4,18 @@ import shutil
 from pathlib import Path
 
 from lib import SKERRY, Lan, check, done, own_mounts, sh
+from lib.faults import unreadable
 from lib.replacing import MAPS
 from lib.rollback import show_to_node
 
 
+def uninstall(machine, *settings, check=True):
+    return sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name,
+              "--log-dir", machine.dir + "/log", "--write-kubeconfig", machine.kubeconfig, *settings, check=check)
+
+
 def keeps_datastore(machine, *settings):
-    said = sh(*machine.inside, SKERRY, "uninstall", *machine.own, "--config", "/dev/null", "--node-name", machine.name,
-              "--log-dir", machine.dir + "/log", "--write-kubeconfig", machine.kubeconfig, *settings).stdout
+    said = uninstall(machine, *settings).stdout
     machine.kill()
     kept = Path(machine.data, "server-uninstalled")
     check(not Path(machine.data, "server/state.db").exists() and kept.exists() == (f"kept {kept}:" in said), machine.name + " is uninstalled")
@@ -26,7 +31,14 @@ notes = Path(server.data, "server/static/notes")
 notes.parent.mkdir(exist_ok=True)
 notes.touch()
 server.kill()
-check(keeps_datastore(server) and notes.exists(), "an agent's only server keeps its datastore, and the user's files stay in place")
+backup = Path(server.data, "agent/estate/kept/other/head")
+backup.parent.mkdir(parents=True)
+backup.touch()
+with unreadable(backup.parent.parent):
+    refused = uninstall(server, check=False)
+check(refused.returncode != 0 and "estate/kept" in refused.stderr and backup.exists(), "nothing is deleted while the backups cannot be listed")
+check(keeps_datastore(server), "an agent's only server keeps its datastore")
+check(notes.exists() and backup.exists(), "the user's files and another node's backup stay in place")
 shutil.rmtree(server.data + "/server")
 shutil.move(server.data + "/server-uninstalled", server.data + "/server")
 server.start()
