@@ -12,7 +12,7 @@ namespace {
 // How long until the owner of an unknown kind is looked for again.
 constexpr auto kUnknownKindWait = std::chrono::minutes(5);
 // A kind whose conversion webhook is down is never listed.
-constexpr seconds kLongestWaitForKinds{30};
+constexpr seconds kLongestWaitForKinds{30}, kOrphanRetry{5};
 constexpr const char* kCustomKinds = "custom kinds";  // a key that is no uid
 
 bool is_watched(const api::Resource& row) {
@@ -28,7 +28,8 @@ Json metadata_patch(const api::Meta& live, const char* field, Json list) {
 
 }  // namespace
 
-GarbageCollector::GarbageCollector(Context& context) : Part(context, "garbage-collector", 3) {
+GarbageCollector::GarbageCollector(Context& context)
+    : Part(context, "garbage-collector", 3), events_(context.client, context.executor, "garbage-collector") {
   for (auto& row : context.catalog.collections()) {
     if (row->custom || !is_watched(*row)) continue;
     const api::Gvr gvr = row->gvr();
@@ -48,6 +49,7 @@ void GarbageCollector::on_custom_kind(const Key&) { queue_.enqueue(kCustomKinds)
 
 void GarbageCollector::stop() {
   Part::stop();
+  events_.stop();
   std::map<api::Gvr, std::shared_ptr<client::Cache>> all;
   {
     std::lock_guard l(mutex_);
@@ -153,8 +155,8 @@ Result<Outcome> GarbageCollector::reconcile(const Key& uid) {
   }
   if (!node) return Outcome{};
   if ((node->orphan || node->foreground) && awaits_custom_kinds()) return Outcome{milliseconds(100)};
-  if (node->orphan) TRY(orphan_dependents(*node));
-  else if (node->foreground) TRY(finish_foreground(*node));
+  if (node->orphan) return orphan_dependents(*node);
+  if (node->foreground) TRY(finish_foreground(*node));
   if (node->deleting || node->owners.empty()) return Outcome{};
 
   // As the caches show it: usually all owners live, and nobody need be asked.
@@ -254,14 +256,44 @@ Status GarbageCollector::finish_foreground(const GcNode& node) {
   return blocked ? Status() : drop_finalizer(node, kForeground);
 }
 
-Status GarbageCollector::orphan_dependents(const GcNode& node) {
-  std::vector<GcNode> dependents;
+// The graph lacks the objects of custom kinds whose caches are not filled.
+Result<std::vector<GcNode>> GarbageCollector::uncached_dependents(const GcNode& node) {
+  std::vector<api::Gvr> uncached;
   {
     std::lock_guard l(mutex_);
-    dependents = graph_.dependents(node.uid);
+    for (const auto& [gvr, one] : custom_caches_)
+      if (!one->synced()) uncached.push_back(gvr);
   }
-  for (auto& d : dependents) TRY(drop_references(d, {node.uid}));
-  return drop_finalizer(node, kOrphan);
+  std::vector<GcNode> dependents;
+  for (const api::Gvr& gvr : uncached) {
+    const auto row = context_.catalog.find(gvr);
+    if (!row || (!row->namespaced && !node.ns.empty())) continue;
+    const Result<api::List> objects = client().list(gvr, node.ns);
+    if (!objects) return internal_error(gvr.group_resource() + " cannot be listed: " + objects.error().message);
+    for (const api::ObjectPtr& object : objects->items)
+      if (std::ranges::any_of(object->meta().owners, [&](const auto& owner) { return owner.uid == node.uid; }))
+        dependents.push_back(gc_node_of(gvr, *object));
+  }
+  return dependents;
+}
+
+// It waits until all dependents are known, because one that kept its reference would be deleted later.
+Result<Outcome> GarbageCollector::orphan_dependents(const GcNode& node) {
+  Result<std::vector<GcNode>> dependents = uncached_dependents(node);
+  if (!dependents) {
+    const auto row = context_.catalog.find(node.gvr);
+    if (const api::ObjectPtr owner = cached(node.gvr, api::make_key(node.ns, node.name)); owner && row)
+      events_.record(client::reference_to(node.gvr, row->kind, *owner), "Warning", "OrphaningDelayed",
+                     "The deletion waits, because " + dependents.error().message);
+    return Outcome{kOrphanRetry};
+  }
+  {
+    std::lock_guard l(mutex_);
+    for (GcNode& dependent : graph_.dependents(node.uid)) dependents->push_back(std::move(dependent));
+  }
+  for (auto& d : *dependents) TRY(drop_references(d, {node.uid}));
+  TRY(drop_finalizer(node, kOrphan));
+  return Outcome{};
 }
 
 Status GarbageCollector::drop_references(const GcNode& node, const std::vector<std::string>& owner_uids) {

@@ -39,13 +39,15 @@ class GarbageCollector final : public Part {
   Result<Judged> look_at_owners(const GcNode& node, bool ask_server);
   Result<OwnerState> owner_state(const GcNode& node, const api::OwnerReference& owner, bool ask_server, bool& unknown);
   Status finish_foreground(const GcNode& node);
-  Status orphan_dependents(const GcNode& node);
+  Result<std::vector<GcNode>> uncached_dependents(const GcNode& node);
+  Result<Outcome> orphan_dependents(const GcNode& node);
   Status drop_references(const GcNode& node, const std::vector<std::string>& owner_uids);
   Status drop_finalizer(const GcNode& node, std::string_view finalizer);
   Status unblock_owners(const GcNode& node);
   Status remove(const GcNode& node, const api::ObjectPtr& live, bool foreground);
 
   std::map<api::Gvr, client::Cache*> caches_;  // of built-in kinds; fixed after construction
+  client::EventRecorder events_;
   MonoTime started_{};
   mutable Mutex mutex_;  // guards all below
   GcGraph graph_;

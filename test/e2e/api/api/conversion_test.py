@@ -8,6 +8,7 @@ s = Server()
 sh("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=berths", "-addext", "subjectAltName=IP:" + IP,
    "-keyout", s.dir + "/hook.key", "-out", s.dir + "/hook.crt")
 reviews = []  # how many objects each had
+failing = threading.Event()
 
 
 def spec_in(version, spec):
@@ -30,7 +31,7 @@ class Webhook(http.server.BaseHTTPRequestHandler):
             o["apiVersion"], o["spec"] = asked["desiredAPIVersion"], spec_in(asked["desiredAPIVersion"], o["spec"])
         answer = json.dumps({"apiVersion": review["apiVersion"], "kind": "ConversionReview", "response": {
             "uid": asked["uid"], "result": {"status": "Success"}, "convertedObjects": asked["objects"]}}).encode()
-        self.send_response(200)
+        self.send_response(503 if failing.is_set() else 200)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(answer)))
         self.end_headers()
@@ -85,6 +86,10 @@ made = s.must("POST", berths("v2"), {"apiVersion": "example.com/v2", "kind": "Be
 check(made["spec"] == {"harbour": "west", "number": 7}, "what is made in one version is answered in it")
 check(s.must("GET", berths("v1", "new"))["spec"] == {"place": "west/7"}, "and kept in the other")
 
+MAPS = "/api/v1/namespaces/default/configmaps/"
+harbour = s.must("POST", MAPS, {"metadata": {"name": "harbour"}})["metadata"]
+s.patch(berths("v1", "b1"), {"metadata": {"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "harbour", "uid": harbour["uid"]}]}})
+
 # The storage version moves on; what is stored follows when it is written, and then the old one may go.
 crd = s.must("GET", CRD + "/berths.example.com")
 for v in crd["spec"]["versions"]:
@@ -95,6 +100,23 @@ without_v1 = json.loads(json.dumps(crd))
 without_v1["spec"]["versions"] = [v for v in crd["spec"]["versions"] if v["name"] == "v2"]
 code, answer = s.admin("PUT", CRD + "/berths.example.com", without_v1)
 check(code == 422 and "status.storedVersions[0]" in answer["message"], "a version that may be stored cannot go")
+
+failing.set()
+s.stop()
+s.start()
+s.namespace("inland")
+elsewhere = "/api/v1/namespaces/inland/configmaps/"
+s.must("POST", elsewhere, {"metadata": {"name": "harbour"}})
+for maps in MAPS, elsewhere:
+    s.must("DELETE", maps + "harbour?propagationPolicy=Orphan")
+check(until(lambda: "berths.example.com" in str(s.must("GET", "/api/v1/events?fieldSelector=reason=OrphaningDelayed")["items"]), 90),
+      "a deletion that orphans waits for a kind that cannot be listed")
+check(until(lambda: s.admin("GET", elsewhere + "harbour")[0] == 404), "but not in a namespace without such objects")
+failing.clear()
+check(until(lambda: s.admin("GET", MAPS + "harbour")[0] == 404), "it ends when the webhook is back")
+check("ownerReferences" not in s.must("GET", berths("v2", "b1"))["metadata"], "and the dependent stays")
+s.stop()
+s.start()  # The garbage collector would otherwise list the kind again only after its back-off.
 
 
 def is_migrated():
@@ -116,7 +138,6 @@ hook.server_close()
 check(until(lambda: s.admin("GET", berths("v1"))[0] == 404), "the old version has gone")
 check(len(s.must("GET", berths("v2"))["items"]) == 6, "and nothing that is there needs the webhook any more")
 
-MAPS = "/api/v1/namespaces/default/configmaps/"
 owner = s.must("GET", berths("v2", "b0"))["metadata"]
 references = {"old-version": "example.com/v1", "other-group": "example.org/v2", "served": "example.com/v2"}
 for name, version in references.items():
