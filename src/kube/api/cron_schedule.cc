@@ -83,7 +83,7 @@ Result<CronSchedule> CronSchedule::parse_word(std::string_view text) {
   constexpr std::string_view kEvery = "@every ";
   if (!text.starts_with(kEvery)) return wrong_schedule("unrecognized descriptor: " + std::string(text));
   const std::string_view time = text.substr(kEvery.size());
-  const auto every = parse_duration(time);
+  const auto every = parse_exact_duration(time);
   if (!every) return wrong_schedule("failed to parse duration " + std::string(text) + ": " + every.error().message);
   CronSchedule schedule;
   schedule.every_ = std::max(std::chrono::floor<seconds>(*every), seconds(1));
