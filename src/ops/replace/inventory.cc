@@ -95,7 +95,9 @@ void Inventory::look_at_state(const Holding& holding) {
   Json about;
   for (const auto& setting : holding.value.items())
     if (setting.key() != "deed" && setting.key() != "secret") about["holding"][setting.key()] = setting.value();
-  const Json joined = read_note(parts_.data_dir + "/agent/identity.json");
+  const Result<std::string> identity = auth::read_secret_file(parts_.data_dir + "/agent/identity.json");
+  if (!identity && identity.error().is(Reason::kInternalError)) read_error_ = identity.error().message;
+  const Json joined = json::parse_json(identity.value_or("")).value_or(Json());
   for (const char* told : {"serverCA", "clientCA", "clusterIDs", "tokenCA", "config"})
     if (joined.contains(told)) about["cluster"][told] = joined[told];
   files_ = row_of(kAboutRows, "", json::dump(about));
@@ -123,17 +125,19 @@ void Inventory::look_at_state(const Holding& holding) {
 // the two apart, so that a volume that is lost too keeps its backup. Earlier releases do not write that note.
 void Inventory::recall_volumes(const Json& before) {
   const std::string prefix = agent::state_keys::kReplicatedVolumes;
+  const uint64_t errors = parts_.store.read_errors();
   const bool has_lost_notes = !parts_.state.get(prefix + "/");
   for (const auto& part : json::object_or_empty(before).items()) {
     if (!is_volume_key(part.key())) continue;
     const std::string path = path_of_volume_key(part.key());
     if (parts_.state.get(prefix + path)) continue;
+    if (parts_.store.read_errors() != errors) return;
     const bool had_empty_note = is_packed(part.value()) || part.value().contains("completeOn");
     if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && had_empty_note)) continue;
     parts_.state.put(prefix + path, json::dump(note_of_part(part.value())));
     looked_.clear();
   }
-  if (has_lost_notes) parts_.state.put(prefix + "/", "{}");
+  if (has_lost_notes && parts_.store.read_errors() == errors) parts_.state.put(prefix + "/", "{}");
 }
 
 // One whose data is not there has no stamp: its disk may be missing, so its copy stays.
@@ -175,6 +179,7 @@ void Inventory::keep_parts_of(const Json& before) {
   looked_.clear();
   for (const auto& part : json::object_or_empty(before).items()) {
     if (part.key() != "state" && now_.contains(part.key())) continue;
+    if (is_volume_key(part.key()) && read_error_ != kMirrorReadError) continue;  // Only the mirror lists them.
     Json& kept = now_[part.key()] = is_volume_key(part.key()) ? note_of_part(part.value()) : Json::object();
     for (const char* field : {"stamp", "group"})
       if (part.value().contains(field)) kept[field] = part.value()[field];
@@ -269,7 +274,14 @@ Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
   for (const auto& wanted : now_.items()) {
     const std::string& key = wanted.key();
     Json part = json::find(before, key);
-    if (!part.contains("chunks") || (!is_volume_key(key) && !deposit.all_have(part))) continue;
+    if (!part.contains("chunks")) continue;
+    if (!is_volume_key(key) && !read_error_.empty()) {  // It may be impossible to copy it again.
+      deposit.replicate(part);
+      const auto has_it = [&](const Neighbour& peer) { return deposit.has_all_of(peer.name, part); };
+      if (key == "state" && !deposit.all_have(part) && std::ranges::any_of(deposit.keepers(), has_it))
+        return internal_error(read_error_);
+    }
+    if (!is_volume_key(key) && !deposit.all_have(part)) continue;
     if (is_packed(part)) {  // The node's key may have changed.
       const std::string notice = TRY(add_version_notice(deposit));
       part["chunks"] = json::str(part, "chunks").replace(0, kIdLetters, notice);
@@ -326,6 +338,7 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
   }
   mark_incomplete(deposit, holding, parts);
   if (!read_error_.empty() && parts.contains("state")) return parts;
+  if (read_error_ == kMirrorReadError) return internal_error(read_error_);
   const uint64_t errors = parts_.store.read_errors();
   Json& state = parts["state"] = now_["state"];
   state["chunks"] = TRY(deposit.add([this](const backup::Sink& out) { return write_state(out, true); }, true));

@@ -62,11 +62,15 @@ parts = set(ledger(till)["parts"])
 with unreadable(Path(till.data, "images/images.json")):
     server.kubectl("label", "pod", "db", "changed=yes")
     lan.until("a file that cannot be read is reported", lambda: reports("images.json"))
-    generation = ledger(till)["generation"]
+    generation, state = ledger(till)["generation"], ledger(till)["parts"]["state"]["chunks"]
     server.kubectl("exec", "db", "--", "sh", "-c", "echo meanwhile >/data/rows; sync")
     lan.until("its volume is still copied", lambda: ledger(till)["generation"] != generation)
     check(set(ledger(till)["parts"]) == parts and any(key.startswith("layer/") for key in parts), "and the images stay in the backup")
+    check(ledger(till)["parts"]["state"]["chunks"] == state, "as does the last complete state")
 lan.until("the report ends with the fault", lambda: not reports("images.json"))
+with unreadable(Path(till.data, "agent/identity.json")):
+    lan.until("an identity that cannot be read is reported too", lambda: reports("identity.json"))
+lan.until("until it can", lambda: not reports("identity.json"))
 
 blocked = Path(till.data, "agent/estate/ledger.json")
 till.kill()
