@@ -127,8 +127,8 @@ Status NodeProcess::create_components() {
   create_image_folder();
   create_node_backup();
   create_local_changes();
-  // Rows that seem absent, such as unsent local changes, would be overwritten. The next start checks the whole file.
-  if (core_->store().read_errors() > 0) return internal_error("cannot read " + layout_.agent_dir() + "/mirror.db");
+  // Rows that seem absent, such as unsent local changes, would be overwritten.
+  TRY(core_->store().check_reads());
   telemetry_ = TRY(make_node_telemetry(options_, config_, *core_, *agent_));
   create_kubelet_api();
   local_api_ = std::make_unique<LocalApi>(layout_.api_socket(), config_.name, *agent_, *kubelet_, local_changes_.get(),

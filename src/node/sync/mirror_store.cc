@@ -76,14 +76,16 @@ Status rebuild_database(const std::string& path, const std::string& why) {
   return os::sync_directory(std::filesystem::path(path).parent_path());
 }
 
-Result<store::Database> open_whole_database(const std::string& path) {
+Result<store::Database> open_whole_database(const std::string& path, bool& is_damaged) {
   if (!os::exists(path)) std::rename((path + ".mended").c_str(), path.c_str());  // cut off between two renames
   auto db = open_database(path);
   if (!db && !db.error().is(Reason::kGone)) return db;
   if (const std::string wrong = db ? check_mirror(*db) : db.error().message; !wrong.empty()) {
     if (db) db->close();
     // If that fails it serves as it is: get() gives nothing that is damaged.
-    if (Status s = rebuild_database(path, db ? path + ": " + wrong : wrong); !s) LOG_ERROR("mirror", s.error().message);
+    const Status rebuilt = rebuild_database(path, db ? path + ": " + wrong : wrong);
+    if (!rebuilt) LOG_ERROR("mirror", rebuilt.error().message);
+    is_damaged = !rebuilt;
     db = open_database(path);
   }
   if (db) hold_room_for_log(path);
@@ -125,12 +127,20 @@ MirrorStore::MirrorStore(std::string path, store::Database db, Executor& executo
 
 Result<std::unique_ptr<MirrorStore>> MirrorStore::open(const std::string& path, Executor& executor) {
   const bool is_new = !os::exists(path);
-  auto db = open_whole_database(path);
+  bool is_damaged = false;
+  auto db = open_whole_database(path, is_damaged);
   if (!db) return internal_error(db.error().message);
   if (is_new)
     if (Status s = os::sync_directory(std::filesystem::path(path).parent_path()); !s)
       LOG_WARN("mirror", s.error().message);
-  return std::unique_ptr<MirrorStore>(new MirrorStore(path, std::move(*db), executor));
+  std::unique_ptr<MirrorStore> store(new MirrorStore(path, std::move(*db), executor));
+  store->is_damaged_ = is_damaged;
+  return store;
+}
+
+Status MirrorStore::check_reads() const {
+  if (read_errors_ == 0 || is_damaged_) return {};
+  return internal_error("a read of " + path_ + " has failed; the next start checks and repairs the file");
 }
 
 MirrorStore::~MirrorStore() {
@@ -260,7 +270,8 @@ bool MirrorStore::commit() {
                                                     << "; the changes stay in memory and will be retried");
   if (!db || db.last_code() == SQLITE_CORRUPT || db.last_code() == SQLITE_NOTADB) {
     db.close();
-    if (auto reopened = open_whole_database(path_)) db = std::move(*reopened);
+    bool is_damaged = false;
+    if (auto reopened = open_whole_database(path_, is_damaged)) db = std::move(*reopened);
   }
   const MutexLock l(mutex_);
   pending_.merge(batch);  // what came since is newer and stays

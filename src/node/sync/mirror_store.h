@@ -54,6 +54,8 @@ class MirrorStore {
   uint64_t changes() const { return changes_; }
   // Counts the reads that SQLite has failed. Their rows seem absent, so compare it before acting on an absence.
   uint64_t read_errors() const { return read_errors_; }
+  // Fails after such a read, unless open() could not repair the file: opening it again would not help then.
+  Status check_reads() const;
 
   // Commits pending writes. This waits for the disk only if the write-ahead log needs a checkpoint.
   void flush() EXCLUDES_LOCK(db_mutex_, mutex_);
@@ -73,6 +75,7 @@ class MirrorStore {
   Executor& executor_;
   const std::shared_ptr<Link> link_;  // Timers reach the store through this, because they may outlive it.
   std::atomic<uint64_t> changes_{0}, read_errors_{0};
+  bool is_damaged_ = false;  // Only open() sets it.
 
   Mutex db_mutex_;  // Taken before mutex_.
   // Never null, but closed if a corrupt file could not be reopened.

@@ -33,6 +33,15 @@ TEST_CASE("mirror store: of a damaged file what can be read is kept") {
     std::mt19937 rng(1);
     for (int i = 0; i < 4096; ++i) file.put(static_cast<char>(rng()));
   }
+  {  // While it cannot be repaired, the node starts with what is readable.
+    REQUIRE(os::make_dirs(path + ".mended/in-the-way"));
+    auto store = MirrorStore::open(path, executor);
+    REQUIRE(store);
+    (*store)->for_each("pods", [](const auto&, const auto&) {});
+    CHECK((*store)->read_errors() > 0);
+    CHECK((*store)->check_reads());
+    REQUIRE(os::remove_tree(path + ".mended"));
+  }
   {
     auto store = MirrorStore::open(path, executor);
     REQUIRE(store);
@@ -54,12 +63,13 @@ TEST_CASE("mirror store: a read that fails is counted, and a missing row is not"
   {
     const auto store = MirrorStore::open(directory / "mirror.db", executor).value();
     CHECK_FALSE(store->get("note", "a"));
-    CHECK(store->read_errors() == 0);
+    CHECK(store->check_reads());
     REQUIRE(store::Database::open(directory / "mirror.db", SQLITE_OPEN_READWRITE)->run("DROP TABLE object"));
     CHECK_FALSE(store->get("note", "a"));
     store->for_each("note", [](const auto&, const auto&) {});
     CHECK(store->tables().empty());
     CHECK(store->read_errors() == 3);
+    CHECK_FALSE(store->check_reads());
   }
   executor.stop();
 }
