@@ -23,11 +23,10 @@ bool has_only_suspended_jobs(const Json& status) {
 
 }  // namespace
 
-Delay hold_in(const Result<api::ObjectPtr>& config_map, WallTime now) {
-  constexpr seconds kReadAgain{5};
+Result<Delay> hold_in(const Result<api::ObjectPtr>& config_map, WallTime now) {
   if (config_map) return own_hold(json::find((*config_map)->json(), "data"), now);
-  if (config_map.error().is(Reason::kNotFound)) return {};
-  return {"the site cannot read whether it has a hold: " + config_map.error().message, now + kReadAgain};
+  if (config_map.error().is(Reason::kNotFound)) return Delay();
+  return internal_error("the site cannot read whether it has a hold: " + config_map.error().message);
 }
 
 Delay own_hold(const Json& data, WallTime now) {

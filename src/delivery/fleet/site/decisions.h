@@ -17,8 +17,8 @@ struct Delay {
 
 // The site's own "not now", from the data of its ConfigMap. An end that cannot be read is none.
 Delay own_hold(const Json& data, WallTime now);
-// The same from the result of reading the ConfigMap. A failed read counts as a hold.
-Delay hold_in(const Result<api::ObjectPtr>& config_map, WallTime now);
+// The same from the result of reading the ConfigMap. Only NotFound means that there is none.
+Result<Delay> hold_in(const Result<api::ObjectPtr>& config_map, WallTime now);
 
 struct SiteNow {
   std::vector<std::string> applications{};  // that it has from the hub

@@ -137,7 +137,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   Status return_to_settled(const Order& refused, SiteNow now);
   Result<Json> run_taken();
   Status retry_on_request();
-  Result<std::optional<MonoTime>> retry_failed_pulls(const Delay& hold, Json& report);
+  Result<std::optional<MonoTime>> retry_failed_pulls(bool is_free_of_hold, Json& report);
   client::Outcome report();
   Json describe_link() const;
   void show_status(const Json& report);
@@ -161,7 +161,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   std::string finished_;         // likewise, if no Application was skipped
   bool has_new_commit_ = false;  // This process has taken it, and it has not arrived yet.
   std::vector<InstalledApplication> applications_;
-  Json delivery_;  // the fields of the report that the last installation has set
+  Delay last_hold_;  // as it was last read
+  Json delivery_;    // the fields of the report that the last installation has set
   std::optional<int64_t> handled_attempt_;
   PullRetries pull_retries_;
   ReportPacer pacer_;
@@ -200,8 +201,10 @@ Result<client::Outcome> RunningSite::reconcile(const client::Key& key) {
 
 client::Outcome RunningSite::install() {
   const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
-  const Delay hold = hold_in(said, clock_.now());
-  const Result<Delay> delay = take_next(hold);
+  const Result<Delay> read = hold_in(said, clock_.now());
+  if (read) last_hold_ = *read;
+  const Delay& hold = last_hold_;
+  const Result<Delay> delay = read ? take_next(hold) : read.error();
   const Result<Json> running = run_taken();
   hub_link_.end_loading();
 
@@ -210,7 +213,7 @@ client::Outcome RunningSite::install() {
   if (hold.until) delivery_["heldUntil"] = format_rfc3339(*hold.until);
   if (delay && hold.why.empty()) delivery_["waiting"] = delay->why;
   const Status requested = running ? retry_on_request() : Status();
-  const auto next_retry = retry_failed_pulls(hold, delivery_);
+  const auto next_retry = retry_failed_pulls(read && hold.why.empty(), delivery_);
   std::vector<InstalledApplication> reported = applications_;
   for (const auto& feature : uplink_.features()) feature->add_unfinished(reported);
   if (running && running->contains("tree")) delivery_.update(summarize_applications(reported));
@@ -226,7 +229,7 @@ client::Outcome RunningSite::install() {
     wait = std::min<decltype(wait)>(wait, options_.heartbeat);
   if (descendants_.is_catching_up()) wait = std::min<decltype(wait)>(wait, kGatherHealthChanges);
   if (reported.size() > applications_.size()) wait = std::min<decltype(wait)>(wait, seconds(5));
-  if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
+  if (read && hold.until) wait = std::min(wait, *hold.until - clock_.now());
   if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
   if (next_retry && *next_retry) wait = std::min(wait, **next_retry - clock_.mono());
   return run_again_after(wait);
@@ -330,7 +333,7 @@ Status RunningSite::retry_on_request() {
 }
 
 // Returns when the next retry is due. A retry replaces pods, so it waits for a hold and for the maintenance window.
-Result<std::optional<MonoTime>> RunningSite::retry_failed_pulls(const Delay& hold, Json& report) {
+Result<std::optional<MonoTime>> RunningSite::retry_failed_pulls(bool is_free_of_hold, Json& report) {
   const MonoTime now = clock_.mono();
   for (const InstalledApplication& application : applications_) {
     if (application.lacks_image()) pull_retries_.failed(application.name, application.revision, now);
@@ -344,14 +347,14 @@ Result<std::optional<MonoTime>> RunningSite::retry_failed_pulls(const Delay& hol
     if (!application.lacks_image()) continue;
     const auto window = closed_window(order_in(store_.root(kTakenTree)), clock_.now());
     const MonoTime due = pull_retries_.failed(application.name, application.revision, now);
-    const bool may_retry = is_connected && hold.why.empty() && !window;
+    const bool may_retry = is_connected && is_free_of_hold && !window;
     if (may_retry && due <= now) {
       TRY(installer_.retry(application, clock_.now()));
       pull_retries_.retried(application.name);
       continue;
     }
     if (may_retry) next = std::min(next.value_or(due), due);
-    if (window && hold.why.empty())
+    if (window && is_free_of_hold)
       report["waiting"] = "the retry of " + application.name + " waits for the maintenance window";
     if (!pull_retries_.counts_against_commit(application.name)) application.state = kSiteProgressing;
     application.message += "; it will be retried";

@@ -147,11 +147,9 @@ TEST_CASE("site: when it takes a tree") {
   }
 }
 
-TEST_CASE("site: a hold that cannot be read counts as one, and is read again") {
-  CHECK(hold_in(Error(Reason::kNotFound, "not found"), WallTime()).why.empty());
-  const Delay unknown = hold_in(internal_error("no leader"), WallTime());
-  CHECK(unknown.why.ends_with("no leader"));
-  CHECK(unknown.until > WallTime());
+TEST_CASE("site: a hold that cannot be read is a problem, not the absence of one") {
+  CHECK(hold_in(Error(Reason::kNotFound, "not found"), WallTime()).value().why.empty());
+  CHECK(hold_in(internal_error("no leader"), WallTime()).error().message.ends_with("no leader"));
 }
 
 }  // namespace skerry::fleet
