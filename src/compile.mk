@@ -1,11 +1,10 @@
 # How a source or a unit becomes an object file.
 # -Os calls even what is smaller than the call once its arguments are known, as the length of a literal.
 # With a frame pointer the tables for unwinding are shorter by more than the code grows.
-# The passes that are turned off take a quarter of the compile time and save 1.5 % of the code. Without them g++ takes values in a
+# The passes that are turned off cost compile time and save hardly any code. Without them g++ takes values in a
 # checked std::optional for uninitialised.
-SLOW_PASSES := tree-pta tree-pre tree-vrp tree-bit-ccp tree-loop-optimize tree-loop-vectorize tree-slp-vectorize ipa-cp ipa-vrp ipa-bit-cp \
-               ipa-modref code-hoisting thread-jumps gcse rerun-cse-after-loop schedule-insns2 expensive-optimizations devirtualize \
-               isolate-erroneous-paths-dereference store-merging optimize-strlen
+SLOW_PASSES := tree-pta tree-bit-ccp tree-loop-optimize tree-loop-vectorize tree-slp-vectorize ipa-modref rerun-cse-after-loop \
+               schedule-insns2 devirtualize isolate-erroneous-paths-dereference store-merging optimize-strlen
 SMALL := -Oz -fno-omit-frame-pointer --param max-inline-insns-size=1 $(SLOW_PASSES:%=-fno-%) -Wno-maybe-uninitialized
 ifeq ($(V),release)
 $(call objects,$(filter-out $(FAST_SRCS) %_test.cc %_fuzz.cc,$(SRC))): private CXXFLAGS += $(SMALL)
@@ -29,8 +28,8 @@ HEAP := --param ggc-min-heapsize=500000
 cxx = $(if $(filter $(QUICK),$(@:$(OBJ)/%=%)),$(QUICK_CXX) -include-pch $(PCH)/quick.pch,$(CXX) $(CPPFLAGS) $(CXXFLAGS) \
   $(HEAP) $(if $(UNIT),-Wno-subobject-linkage) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
 pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum >$@.sum
-# They are made anew when a package of what is in them was updated, whose files may well be older than they are.
-$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/c++/*/vector /usr/include/limits.h 2>/dev/null))
+# Only the compiler that made them can read them.
+$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell { g++ --version; $(CLANGXX) --version; } 2>/dev/null | cksum))
 $(B)/system: ;
 $(PCH)/%.h: $(B)/flags $(B)/system $(SYSROOT)/.made src/lib/json/value.h
 	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
@@ -57,7 +56,7 @@ define compile_cxx
 endef
 define compile_c
 	@mkdir -p $(@D); echo "$(begun)  CC   $<"
-	$(Q)$(CCACHE) $(CC) $(filter-out $(CXX_HEADERS:%=-isystem%),$(CPPFLAGS)) $(CFLAGS) $(DEPFLAGS) -c $< -o $@ && $(UNESCAPE_TARGET)
+	$(Q)$(CCACHE) $(CC) $(filter-out $(CXX_HEADERS),$(CPPFLAGS)) $(CFLAGS) $(DEPFLAGS) -c $< -o $@ && $(UNESCAPE_TARGET)
 endef
 $(OBJ)/%.o: %.cc $(B)/flags $(PCHS)
 	$(compile_cxx)

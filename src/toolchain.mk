@@ -7,14 +7,27 @@ export CCACHE_NOHASHDIR := 1
 export CCACHE_PCH_EXTSUM := 1
 export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
 
-TOOL := $(if $(CROSS),$(TRIPLE)-)
+# The host's g++ compiles for this machine. For another one, the build unpacks a cross compiler (embedded/third_party/compiler.sh).
+GCC_MAJOR := 16
+HOST_GCC := $(if $(call have,g++),$(shell g++ -dumpversion),none)
+ifneq ($(filter-out deps help clean,$(or $(MAKECMDGOALS),all)),)
+  ifneq ($(shell [[ $(HOST_GCC) != none ]] && (($(firstword $(subst ., ,$(HOST_GCC))) >= $(GCC_MAJOR))) && echo yes || true),yes)
+    $(error Skerry needs GCC $(GCC_MAJOR) or later as gcc and g++ in PATH, and found $(HOST_GCC))
+  endif
+endif
+CROSS_BIN := $(abspath $(TP))/compiler/usr/bin
+TOOL := $(if $(CROSS),$(CROSS_BIN)/$(TRIPLE)-)
 CC = $(TOOL)gcc
 CXX = $(TOOL)g++
-CLANG ?= clang
-CLANGXX ?= clang++
+CXX_STANDARD := -std=c++23
+C_STANDARD := -std=gnu23
+# Clang 14, the default of Debian 12, cannot read the C++ headers of this GCC.
+LLVM_MAJOR := 22
+CLANG ?= clang-$(LLVM_MAJOR)
+CLANGXX ?= clang++-$(LLVM_MAJOR)
 PYTHON ?= python3
 # Cross compilers look for a linker of that architecture's name; lld is one for all. mold's of Debian 12 is young on arm.
-LLD_DIR := $(patsubst %/,%,$(dir $(realpath $(call have,ld.lld))))
+LLD_DIR := $(patsubst %/,%,$(dir $(realpath $(call have,ld.lld-$(LLVM_MAJOR)))))
 # A release is linked by lld, which makes it 0.1 MB smaller than mold does (-O2: strings that end alike share their bytes).
 LINKER := $(if $(CROSS),$(LLD_DIR:%=-fuse-ld=lld -B%),$(if $(and $(call have,mold),$(if $(LLD_DIR),$(filter-out release,$(V)),x)),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld)))
 
@@ -32,7 +45,8 @@ ABI_FLAGS := $(ABI_FLAGS_$(ARCH))
 SYSROOT_LIBS := $(SYSROOT)/usr/lib/$(TRIPLE)
 
 # A broken belief of nlohmann/json traps: telling where takes 2 % of the code, and the debug information tells it too.
-FLAGS_release := -O2 -g1 -ffunction-sections -fdata-sections $(HARDENING) '-DJSON_ASSERT(x)=((x)?void():__builtin_trap())'
+# A failed assertion names its function without the template arguments, whose texts would take 0.6 MB.
+FLAGS_release := -O2 -g1 -ffunction-sections -fdata-sections $(HARDENING) -D__PRETTY_FUNCTION__=__func__ '-DJSON_ASSERT(x)=((x)?void():__builtin_trap())'
 FLAGS_debug := -O0 -g1 -fno-pie
 # With libFuzzer's coverage counters, so that the fuzz targets link the same libraries as the end-to-end tests.
 FLAGS_asan := -O0 -g1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=vptr,function -fno-sanitize-recover=all -fno-pie
@@ -63,18 +77,20 @@ endif
 # httplib must see the same definitions in every translation unit. USE_POLL: select() fails for fds >= 1024.
 HTTPLIB_DEFINES := -DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT -DCPPHTTPLIB_USE_POLL
 # The C++ headers come first, so that their #include_next finds the sysroot's C headers and not the host's.
-cxx_headers = $(realpath $(shell $(TRIPLE_$1)-g++ -xc++ -E -v /dev/null 2>&1 | grep '^ /[^ ]*/c++/[^ ]*$$'))
-arch_cppflags = $(ABI_FLAGS_$1) $(patsubst %,-isystem%,$(call cxx_headers,$1)) -isystem $2/usr/include/$(TRIPLE_$1) -isystem $2/usr/include
-CXX_HEADERS := $(call cxx_headers,$(ARCH))
+cxx_headers = -nostdinc++ -isystem$2/usr/include/c++/$(GCC_MAJOR) -isystem$2/usr/include/$(TRIPLE_$1)/c++/$(GCC_MAJOR)
+arch_cppflags = $(ABI_FLAGS_$1) $(call cxx_headers,$1,$2) -isystem $2/usr/include/$(TRIPLE_$1) -isystem $2/usr/include
+CXX_HEADERS := $(call cxx_headers,$(ARCH),$(SYSROOT))
 ARCH_CPPFLAGS := $(call arch_cppflags,$(ARCH),$(SYSROOT))
 OWN_CPPFLAGS := -Isrc -Itest -I$(GEN) -isystem $(TP)/include $(HTTPLIB_DEFINES) -D_GNU_SOURCE -D_GLIBCXX_ASSERTIONS -DCURL_STATICLIB
 CPPFLAGS := $(OWN_CPPFLAGS) $(ARCH_CPPFLAGS)
-CXXFLAGS := -std=c++20 -Wall -Wextra -pthread $(FLAGS_$(V)) $(if $(filter armhf,$(ARCH)),-Wno-psabi)
-CFLAGS := -std=gnu11 -Wall -Wextra -pthread $(FLAGS_$(V))
+CXXFLAGS := $(CXX_STANDARD) -Wall -Wextra -pthread $(FLAGS_$(V)) $(if $(filter armhf,$(ARCH)),-Wno-psabi)
+CFLAGS := $(C_STANDARD) -Wall -Wextra -pthread $(FLAGS_$(V))
 LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) -B$(SYSROOT_LIBS) -L$(SYSROOT_LIBS)
 # Only what is called is linked, so every program may name them all.
 SQLITE := $(TP)/lib/libsqlite3.a
 SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lcrypt -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive \
   -lminizip -lsodium -lbz2 -llz4 -lxxhash -lz -lzstd
 # For tests, debug builds and lint. Only clang can check the lock annotations.
-QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -U_FORTIFY_SOURCE -Wno-unused-command-line-argument -Werror=thread-safety
+# doctest 2.4 includes <ciso646>, which has a #warning. A designated initializer leaves fields out on purpose.
+CLANG_WARNINGS := -Wno-cpp -Wno-missing-designated-field-initializers -Wno-unused-command-line-argument -Werror=thread-safety
+QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -U_FORTIFY_SOURCE $(CLANG_WARNINGS)

@@ -15,7 +15,7 @@ jobs:
     permissions:
       contents: read
     container:
-      image: debian:12
+      image: gcc:16 # Debian with GCC 16
       options: --privileged # The test starts each executable in a network namespace.
     env:
       RELEASE_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download

@@ -2,7 +2,7 @@
 .PHONY: image deps-image
 deps-image:
 	@test/tools/deps.sh image $(CROSS)
-# A make of its own sees the compilers that have just been installed.
+# A make of its own sees the tools that have just been installed.
 image: deps-image ## a disk image with A/B updates in build/appliance (root); needs HUB and HUB_CA_HASH
 	@$(if $(IMAGE_SKERRY),,$(MAKE) skerry)
 	@config/image/build.sh $(SKERRY_THIRD_PARTY_DIR) build/image $(ARCH) $(or $(IMAGE_SKERRY),$(B)/skerry) $(O)/appliance/$(ARCH)

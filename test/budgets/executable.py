@@ -9,7 +9,7 @@ WITH_SYMBOLS = Path(SKERRY + ".full").resolve()
 
 
 def build_name() -> str:
-    """Architecture, variant and compiler, such as "x86_64 release GCC 12.2.0"."""
+    """Architecture, variant and compiler, such as "x86_64 release GCC 16.2.0"."""
     if not WITH_SYMBOLS.exists():
         return "an executable without skerry.full"
     versions = sorted(set(re.findall(r"GCC: \(.*\) ([\d.]+)", sh("readelf", "-p", ".comment", str(WITH_SYMBOLS)).stdout)))

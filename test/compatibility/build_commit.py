@@ -141,6 +141,8 @@ def build(commit: str, directory: Path = REPOSITORY / "build/releases") -> Path:
     for name in ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "O", "ARCH", "UNIT", "SKERRY_THIRD_PARTY_DIR"):
         os.environ.pop(name, None)
     if subprocess.run(["git", "-C", clone, "merge-base", "--is-ancestor", commit, LAST_WITHOUT_SYSROOT]).returncode == 0:
+        # Those commits are written for Debian's default compilers, and link its libraries.
+        os.environ["PATH"] = "/usr/bin:" + os.environ["PATH"]
         copy_third_party(clone)
     with contextlib.chdir(clone):
         if any("UNIT kilobytes" in path.read_text() for path in (Path("Makefile"), *Path("src").glob("*.mk"))):

@@ -100,7 +100,7 @@ check_executable() { # MACHINE (as readelf names it) GOARCH
   want "the address of _start" "$(($(readelf -h "$exe" | awk '/Entry point/ {print $4}')))" \
     "$((0x$(readelf -sW "$work/symbols" 2>/dev/null | awk '$8 == "_start" {print $2}')))"
   want "the symbol at the address of main" main \
-    "$(llvm-addr2line -f -e "$work/symbols" "0x$(readelf -sW "$work/symbols" 2>/dev/null | awk '$8 == "main" {print $2}')" | head -1)"
+    "$(llvm-addr2line-22 -f -e "$work/symbols" "0x$(readelf -sW "$work/symbols" 2>/dev/null | awk '$8 == "main" {print $2}')" | head -1)"
   ! readelf -lW "$exe" | grep -q INTERP || fail "not static"
   "${run[@]}" "$exe" version >"$work/version" || fail "skerry version"
   want version "$(cat "$DIST/version")" "$(awk '/^skerry version/ {print $3}' "$work/version")"

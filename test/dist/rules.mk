@@ -3,8 +3,8 @@ DIST ?= dist
 DIST_ARCHES ?= $(ARCHES)
 DIST_TESTS ?= $(addprefix test/dist/,dist_test.sh package_test.sh rpm_test.sh clone.sh)
 .PHONY: dist deps-dist test-dist
-deps-dist: ## install the cross compilers that `make dist` needs, and updates of the linked libraries (root)
-	@test/tools/deps.sh dist $(DIST_ARCHES)
+deps-dist: deps ## install what `make dist` needs, and unpack the cross compilers (root)
+	@for a in $(filter-out $(NATIVE),$(DIST_ARCHES)); do $(MAKE) ARCH=$$a $(SKERRY_THIRD_PARTY_DIR)/$$a/compiler/.made || exit 1; done
 # One architecture after the other: they share the locks of third-party builds and of generated code.
 dist: deps-dist ## a release for amd64, arm64 and armhf in dist/: executables, packages, container images, air-gap archives, SBOMs and sources
 	@for a in $(DIST_ARCHES); do $(MAKE) V=release ARCH=$$a skerry || exit 1; done

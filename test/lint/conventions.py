@@ -1,4 +1,4 @@
-"""Checks what the usual linters cannot: new tests use the shared harness, the product does not, and loops keep their locks."""
+"""Checks what the usual linters cannot: new tests use the shared harness, the product does not, and loops hold no lock by accident."""
 import ast
 import re
 from collections.abc import Iterator
@@ -6,8 +6,8 @@ from pathlib import Path
 
 TEMP_DIR_HEADER = "lib/base/testing/temp_dir.h"
 MAKE_TEMPORARY_DIRECTORIES = ("src/" + TEMP_DIR_HEADER, "test/lib/scratch.py")
-# Before C++23, the temporary that holds the lock is destroyed before the first iteration.
-LOOP_OVER_TEMPORARY_LOCK = r"\bfor \([^;{]*\s:\s+(\*[\w.>-]+\.lock\(\)|[\w.>-]+\.lock\(\)->[\w.]+)\)"
+# The temporaries of a range live until its loop ends, so copying the value there does not release the lock.
+LOOP_OVER_LOCKED_COPY = r"\bfor \([^;{]*\s:\s+[\w:]+\([*\w.>-]+\.lock\(\)"
 
 Finding = tuple[int, str]
 
@@ -54,7 +54,7 @@ def conventions(new_files: list[str]) -> bool:
         if path.endswith(".py"):
             findings.append((path, python_findings(path)))
         elif path.endswith((".cc", ".h")):
-            findings.append((path, matches(path, LOOP_OVER_TEMPORARY_LOCK, "this loop runs unlocked: keep the result of lock() in a variable")))
+            findings.append((path, matches(path, LOOP_OVER_LOCKED_COPY, "this loop runs locked: make the copy before it")))
             if is_test_code(path):
                 findings.append((path, matches(path, r"\b(mkdtemp|temp_directory_path)\(", f"use test_support::TempDir from {TEMP_DIR_HEADER}")))
     for path in map(str, Path("src").rglob("*")):

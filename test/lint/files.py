@@ -81,6 +81,12 @@ def only_moved(commit: str, paths: set[str]) -> set[str]:
     return {str(path) for path in candidates if path.exists() and code_of(path.read_text()) in deleted[path.name]}
 
 
+def only_disables_checks(commit: str) -> bool:
+    """Whether .clang-tidy has gained only comments and exclusions since the commit, which cannot cause a finding."""
+    changes = [line for line in git("diff", "--unified=0", commit, "--", ".clang-tidy").splitlines()[4:] if not line.startswith("@@")]
+    return bool(changes) and all(re.fullmatch(r"\+(#.*| +-[\w.*-]+,)", line) for line in changes)
+
+
 def changed_paths() -> set[str] | None:
     """What has changed since the newest recorded commit that this clone has, or None if it has none of them."""
     reason = "it is empty"
@@ -99,7 +105,7 @@ def changed_paths() -> set[str] | None:
             paths |= before - now  # A file that was taken off the list has not passed yet.
             unlisted = Counter(Path(path).name for path in before) - Counter(Path(path).name for path in now)
             moved = {path for path in moved if Path(path).name not in unlisted}
-        return paths - moved
+        return paths - moved - ({".clang-tidy"} if only_disables_checks(commit) else set())
     print(f"lint: git finds no commit of {PASSED} here ({reason}), so all new files are checked. A shallow clone needs its history.", file=sys.stderr)
     return None
 

@@ -48,8 +48,8 @@ for path, text, linter, message in [
     ("test/a/x_test.py", "from tempfile import mkdtemp\nmkdtemp()\n", "conventions", "temp_dir()"),
     ("src/a/x_test.cc", "char* d = mkdtemp(name);\n", "conventions", "TempDir"),
     ("src/a/x.cc", '#include "lib/base/testing/temp_dir.h"\n', "conventions", "only tests"),
-    ("src/a/x.cc", "for (const auto& [name, api] : *apis_.lock()) use(api);\n", "conventions", "runs unlocked"),
-    ("src/a/x.cc", "for (const std::string& name :\n     self->state_.lock()->names) use(name);\n", "conventions", "runs unlocked"),
+    ("src/a/x.cc", "for (const auto& [name, api] : std::exchange(*apis_.lock(), {})) use(api);\n", "conventions", "runs locked"),
+    ("src/a/x.cc", "for (const std::string& name :\n     std::vector(self->state_.lock()->names)) use(name);\n", "conventions", "runs locked"),
 ]:
     write(path, text)
     code, output = lint()
@@ -101,6 +101,13 @@ write("test/lint/old_files.txt", "test/a/old.py\n")
 check("src/b/old.cc" in files("tidy-changed"), "or if it has left the list")
 write(".clang-tidy")
 check(files("tidy-changed") == files("tidy-all"), "a change of .clang-tidy selects everything")
+write(".clang-tidy", "Checks: >\n  bugprone-*,\n  misc-*\n")
+commit()
+files("record")
+write(".clang-tidy", "Checks: >\n  bugprone-*,\n  -bugprone-branch-clone,\n  misc-*\n")
+check(files("tidy-changed") == [], "unless it only disables a check")
+write(".clang-tidy", "Checks: >\n  bugprone-*,\n  -bugprone-branch-clone,\n  cert-*,\n  misc-*\n")
+check(files("tidy-changed") == files("tidy-all"), "and enables none")
 os.remove(".clang-tidy")
 shutil.rmtree(".git")
 check(files("tidy-changed") == files("tidy-all"), "so does a tarball")

@@ -58,7 +58,7 @@ $(ALONE:%=$(LINT)/%.ok): $(LINT)/%.ok: % $(HEADERS) $(PCH)/quick.pch | $(LINT_NE
 
 # Generated headers and those of the third-party builds are the same for all architectures.
 ARMHF_SYSROOT := $(if $(filter armhf,$(NATIVE)),$(SYSROOT),$(SKERRY_THIRD_PARTY_DIR)/armhf/sysroot)
-ARMHF_CXX = $(CLANGXX) --target=$(TRIPLE_armhf) -std=c++20 -Wall -Wextra -Werror $(OWN_CPPFLAGS) $(call arch_cppflags,armhf,$(ARMHF_SYSROOT))
+ARMHF_CXX = $(CLANGXX) --target=$(TRIPLE_armhf) $(CXX_STANDARD) -Wall -Wextra -Werror $(CLANG_WARNINGS) $(OWN_CPPFLAGS) $(call arch_cppflags,armhf,$(ARMHF_SYSROOT))
 $(LINT)/armhf.pch: $(PCH)/quick.h
 	@mkdir -p $(@D); $(MAKE) ARCH=armhf $(ARMHF_SYSROOT)/.made
 	$(Q)$(ARMHF_CXX) -fpch-instantiate-templates -x c++-header $< -o $@
@@ -68,7 +68,7 @@ $(LINT)/%.armhf: % $(HEADERS) $(LINT)/armhf.pch | $(LINT_NEEDS)
 
 define tidy
 	@mkdir -p $(@D); echo "  TIDY $<"
-	$(Q)clang-tidy --quiet $(CHECKS) $< -- -x c++ $(filter-out $(CLANGXX),$(QUICK_CXX)) -include-pch $(PCH)/quick.pch >$@.log 2>&1 || { cat $@.log; exit 1; }; touch $@
+	$(Q)clang-tidy-$(LLVM_MAJOR) --quiet $(CHECKS) $< -- -x c++ $(filter-out $(CLANGXX),$(QUICK_CXX)) -include-pch $(PCH)/quick.pch >$@.log 2>&1 || { cat $@.log; exit 1; }; touch $@
 endef
 $(LINT)/%.tidy: % .clang-tidy $(filter %.h,$(FILES)) $(PCH)/quick.pch | $(LINT_NEEDS)
 	$(tidy)

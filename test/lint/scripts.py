@@ -53,10 +53,10 @@ def eslint(paths: list[str]) -> bool:
     wanted, installed = HERE / "package.json", home / "installed.json"
     if not installed.exists() or installed.read_text() != wanted.read_text():
         if not shutil.which("npm"):
-            sys.exit("ESLint is needed for new JavaScript, and npm is missing: apt-get install npm")
+            sys.exit("ESLint is needed for new JavaScript, and npm is missing: install Node.js 26 or later")
         home.mkdir(parents=True, exist_ok=True)
         shutil.copy(wanted, home)
-        if not run("npm", "install", "--prefix", home, "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"):
+        if not run("npm", "install", "--prefix", home, "--engine-strict", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"):
             return False
         shutil.copy(wanted, installed)
     modules = home / "node_modules"

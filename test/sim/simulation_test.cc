@@ -114,7 +114,10 @@ TEST_CASE("simulation: a race that a machine seldom shows is found by some seed"
       Mutex mutex;
       int count = 0;
       auto add = [&] {
-        int seen = (std::lock_guard(mutex), count);
+        const int seen = [&] {
+          std::lock_guard l(mutex);
+          return count;
+        }();
         std::lock_guard l(mutex);
         count = seen + 1;
       };

@@ -1,10 +1,9 @@
 #!/bin/bash
 # Installs what the build and the tests need, all of it from Debian. Quick when everything is there.
-build=(g++ make ccache mold clang llvm lld nasm tcl libclang-rt-dev python3 python3-yaml pkg-config
+# GCC 16 and, for lint, Node.js 26 must be installed already: no stable Debian release has them.
+build=(make binutils ccache mold clang-22 llvm-22 lld-22 nasm tcl libclang-rt-22-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux libc6-dev)
-lint=(clang-tidy clang-format mypy)
-command -v npm >/dev/null || lint+=(npm) # installs ESLint
-[ "$(dpkg --print-architecture)" = armhf ] || lint+=(g++-arm-linux-gnueabihf)
+lint=(clang-tidy-22 clang-format mypy)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin socat dnsmasq-base)
 tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-kubernetes python3-websocket tzdata)
@@ -35,25 +34,14 @@ fi
 if [ "${1:-}" = demo ]; then
   lint=() tests=(busybox-static curl iproute2 procps)
 fi
-# `deps.sh dist [ARCH...]`: also what cross-compiling a release for those architectures, or for all, takes.
-dist=()
-if [ "${1:-}" = dist ]; then
-  for arch in amd64:x86-64-linux-gnu arm64:aarch64-linux-gnu armhf:arm-linux-gnueabihf; do
-    [ $# = 1 ] || [[ " ${*:2} " == *" ${arch%%:*} "* ]] || continue
-    [ "${arch%%:*}" = "$(dpkg --print-architecture)" ] || dist+=("g++-${arch#*:}")
-  done
-fi
 # `deps.sh image [FOREIGN_ARCH [PACKAGE...]]`: only what `make image` needs.
 if [ "${1:-}" = image ]; then
   lint=() tests=(mmdebstrap debian-archive-keyring fdisk mount openssl openssh-client "${@:3}")
-  case ${2:-} in
-    amd64) dist=(g++-x86-64-linux-gnu qemu-user-static) ;;
-    arm64) dist=(g++-aarch64-linux-gnu qemu-user-static) ;;
-  esac
+  [ -z "${2:-}" ] || tests+=(qemu-user-static)
 fi
-missing=$(dpkg-query -W -f='${Package} ${Status}\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" 2>/dev/null |
+missing=$(dpkg-query -W -f='${Package} ${Status}\n' "${build[@]}" "${lint[@]}" "${tests[@]}" 2>/dev/null |
   awk '/ok installed/ {print $1}' | sort -u |
-  comm -13 - <(printf '%s\n' "${build[@]}" "${lint[@]}" "${tests[@]}" "${dist[@]}" | sort -u))
+  comm -13 - <(printf '%s\n' "${build[@]}" "${lint[@]}" "${tests[@]}" | sort -u))
 [ -n "$missing" ] || exit 0
 echo "installing:" $missing
 [ "$(id -u)" = 0 ] || { echo "make deps must be run as root" >&2; exit 1; }

@@ -102,7 +102,8 @@ Json Recommender::recommend(const Spec& spec, const Json& before) const {
 
 bool adds_subject(const Json& before, const Json& after) {
   for (const Json& entry : json::array_or_empty(after)) {
-    const Json& known = json::find(entry_named(before, "containerName", json::str(entry, "containerName")), "target");
+    const std::string name = json::str(entry, "containerName");
+    const Json& known = json::find(entry_named(before, "containerName", name), "target");
     for (const auto& resource : json::object_or_empty(json::find(entry, "target")).items())
       if (!known.contains(resource.key())) return true;
   }

@@ -45,7 +45,7 @@ Json flux_metadata_options(const Json& object, const api::FieldPlace& spec) {
   Json options;
   spec["commonMetadata"].only("labels annotations");
   for (const char* field : {"labels", "annotations"})
-    if (const Json& map = spec["commonMetadata"][field].value(); map.is_object()) options[field] = map;
+    if (Json map = spec["commonMetadata"][field].value(); map.is_object()) options[field] = std::move(map);
   const std::string api_version = json::str(object, "apiVersion");
   const std::string prefix = api_version.substr(0, api_version.find('/') + 1);
   for (const char* field : {"name", "namespace"})

@@ -147,7 +147,8 @@ http::ClientRequest ServerChoice::question(const std::string& server, millisecon
 std::unique_ptr<http::StreamClient::Handle> ServerChoice::knock(std::function<void()> answered,
                                                                 std::function<void(const Error&)> failed) {
   std::vector<std::string> servers = all();
-  for (const std::string& spare : std::vector(*spares_.lock()))
+  const auto spares = *spares_.lock();
+  for (const std::string& spare : spares)
     if (std::ranges::count(servers, spare) == 0) servers.push_back(spare);
   if (link_.up()) servers.resize(1);  // only in doubt: all that runs is still with that one
   auto knocks = std::make_unique<Knocks>();

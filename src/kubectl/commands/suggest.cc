@@ -189,13 +189,14 @@ class Suggester {
     return flags.words();
   }
 
+  static constexpr Command kNone{.use = "help", .brief = ""};  // GCC 16.2 crashes if the template declares it.
+
   // Runs `ask` in a session whose output nobody sees.
   template <class Ask>
   Strings in_session(Ask ask) {
-    static constexpr Command kNone{.use = "help", .brief = ""};
     Flags flags(table_);
     Strings args = found_.args;
-    if (!std::any_of(args.begin(), args.end(), [](auto& a) { return starts_with(a, "--request-timeout"); }))
+    if (std::ranges::none_of(args, [](const std::string& a) { return a.starts_with("--request-timeout"); }))
       args.insert(args.begin(), std::string(kPatience));
     (void)flags.parse(args).has_value();
     std::istringstream in;

@@ -16,7 +16,7 @@ class Guarded {
   Guarded& operator=(const Guarded&) = delete;
 
   // Locked access: `auto g = guarded.lock(); g->member`.
-  // A range-based for loop needs a named Access: `for (x : *guarded.lock())` unlocks before the first iteration.
+  // A `lock()` anywhere in the range of a for loop holds the lock until the loop ends, also if the range is a copy.
   class Access {
    public:
     T* operator->() { return value_; }

@@ -60,7 +60,8 @@ uint64_t whole_bytes(const api::Quantity& amount) {
 // one.
 vm::DiskVolume describe_disk(const MachineInputs& in, const Json& entry, const std::string& path,
                              vm::LaunchPlan& plan) {
-  const Json& volume = volume_named(in.pod, json::str(entry, "name"));
+  const std::string name = json::str(entry, "name");
+  const Json& volume = volume_named(in.pod, name);
   vm::DiskVolume disk{.path = path};
   disk.capacity = whole_bytes(api::Quantity::from_json(json::find(volume, {"emptyDir", "sizeLimit"})));
   if (!volume.contains("persistentVolumeClaim") && !volume.contains("ephemeral")) return disk;

@@ -32,7 +32,7 @@ struct ShimOperation {
 
 class Shim {
  public:
-  explicit Shim(const ShimArguments& arguments) : args_(arguments), poller_(epoll_create1(EPOLL_CLOEXEC)) {}
+  explicit Shim(const ShimArguments& arguments);
 
   void set_up();
   int run();
@@ -123,5 +123,8 @@ class ShimConnection final : public EventTarget {
   Shim& shim_;
   os::Fd fd_;
 };
+
+// It needs the complete ShimConnection.
+inline Shim::Shim(const ShimArguments& arguments) : args_(arguments), poller_(epoll_create1(EPOLL_CLOEXEC)) {}
 
 }  // namespace skerry::runtime

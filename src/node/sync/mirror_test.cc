@@ -102,7 +102,7 @@ TEST_CASE("mirror: what a pod needs is followed step by step, and is there in th
     Following online(folder, server);
     CHECK(eventually([&] { return online.has(key); }));
     CHECK(eventually([&] { return online.told.lock()->size() >= 3; }));  // of each step
-    for (auto& uid : std::vector(*online.told.lock())) CHECK(uid == "uid-db");
+    for (auto& uid : *online.told.lock()) CHECK(uid == "uid-db");
     online.mirror->drop_unused();
     CHECK(online.has(key));
   }

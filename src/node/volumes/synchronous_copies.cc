@@ -44,7 +44,8 @@ SynchronousCopies::SynchronousCopies(Parts parts)
     if (now.why == Likeness::kOlderState) queue_.enqueue(kWatchVolumesKey);
   });
   on_return_.emplace(parts_.uplink, [this] {
-    for (const std::string& volume : std::exchange(*compared_.lock(), {})) queue_.enqueue(volume);
+    const auto compared = std::exchange(*compared_.lock(), {});
+    for (const std::string& volume : compared) queue_.enqueue(volume);
   });
   queue_.start();
 }

@@ -73,7 +73,7 @@ std::string inflate_record(std::string_view data, std::string_view base) {
 template <class... Values>
 Result<Statement> bound(const store::Database& db, const char* sql, const Values&... values) {
   Statement statement = TRY(Statement::prepare(db, sql));
-  int index = 0;
+  [[maybe_unused]] int index = 0;
   (statement.bind(++index, values), ...);
   return statement;
 }
@@ -174,7 +174,8 @@ Result<Store::Packed> Store::pack(std::string_view family, std::string_view text
   if (text.empty()) return Packed{};
   auto& [bases, misfits] = *TRY(family_named(family));
   // Where new bases have not helped, only an occasional record tries whether that has changed.
-  const bool are_unlike = is_burst_ && ++misfits > kMisfitsOfUnlikeRecords && misfits % kMisfitsPerNewBase != 0;
+  if (is_burst_) ++misfits;
+  const bool are_unlike = is_burst_ && misfits > kMisfitsOfUnlikeRecords && misfits % kMisfitsPerNewBase != 0;
   for (auto base = bases.begin(); base != bases.end(); ++base) {
     if (base->text.size() + text.size() > archive::kDeflateWindowBytes) continue;
     const size_t alone = base->compressed_bytes * text.size() / base->text.size();  // if they compress alike

@@ -42,7 +42,8 @@ class RancherFleetLayout final : public Layout {
     for (const std::string& directory : bundles_) {
       render::Reading own(commit_, without_keys);
       const auto bundle = TRY(render::FleetBundle::read(own, directory, package.spec["fleet"]));
-      if (!(deployed[directory] = bundle.deployed)) continue;
+      deployed[directory] = bundle.deployed;
+      if (!bundle.deployed) continue;
       reading.paths.merge(own.paths);
       const std::string chart = render::path_from(directory, json::str(bundle.options, {"helm", "chart"}));
       if (chart == directory) continue;

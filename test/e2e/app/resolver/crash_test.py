@@ -20,7 +20,7 @@ def crash_lines(text):
 
 def functions(executable, line):
     addresses = re.findall(r"0x[0-9a-f]+", line.partition("backtrace:")[2])
-    return sh("llvm-addr2line", "-fCie", executable, *addresses, input="").stdout
+    return sh("llvm-addr2line-22", "-fCie", executable, *addresses, input="").stdout
 
 
 for how, signals, function in [

@@ -1,6 +1,7 @@
 // A node that lost its power behind a link that drops every packet: its pods run again, with all that they mount,
 // and what the server did not hear of arrives when the link is back. `BENCHES=offline make bench` measures how soon.
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <chrono>
 
