@@ -26,7 +26,7 @@ define module_no_test_rules
 test-$1: lib-$1
 	@echo "$(DIR_$1) has no unit tests"
 endef
-# Address space randomisation with many bits confuses the sanitizers of clang 14.
+# Address space randomisation with many bits can confuse the sanitizers.
 RUN_TEST := $(if $(filter asan tsan,$(V)),setarch -R)$(if $(CROSS),build/test-tools/bin/qemu-$(firstword $(subst -, ,$(TRIPLE)))-static)
 $(foreach f,$(MODULES),$(eval $(call module_rules,$f)))
 $(foreach f,$(MODULES),$(eval $(call module$(if $(call test_srcs,$f),,_no)_test_rules,$f)))
@@ -44,7 +44,7 @@ $(B)/skerry.full: $(call lib_objs,app) $(call libs,$(filter-out app,$(MODULES)))
 	$(Q)$(CHECK_STATIC) $@
 include src/lib/libc/rules.mk
 ifeq ($(V),release)
-# Never add --icf: on armhf, lld 14 folds functions that differ only in a string literal.
+# Never add --icf: it makes addresses of functions equal, and lld 14 folded some on armhf that differed in a string literal.
 MERGE_STRINGS := -Wl,-O2
 # What runs at start stands together: `kubectl version --client` touches 2.5 MB fewer pages of the file (10.3 -> 7.8 MB at its peak).
 TOGETHER := -Wl,-z,keep-text-section-prefix

@@ -10,7 +10,7 @@ export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_f
 # The host's g++ compiles for this machine. For another one, the build unpacks a cross compiler (embedded/third_party/compiler.sh).
 GCC_MAJOR := 16
 HOST_GCC := $(if $(call have,g++),$(shell g++ -dumpversion),none)
-ifneq ($(filter-out deps help clean,$(or $(MAKECMDGOALS),all)),)
+ifneq ($(filter-out deps help clean down demo format format-check layers release-report,$(or $(MAKECMDGOALS),all)),)
   ifneq ($(shell [[ $(HOST_GCC) != none ]] && (($(firstword $(subst ., ,$(HOST_GCC))) >= $(GCC_MAJOR))) && echo yes || true),yes)
     $(error Skerry needs GCC $(GCC_MAJOR) or later as gcc and g++ in PATH, and found $(HOST_GCC))
   endif
@@ -26,10 +26,10 @@ LLVM_MAJOR := 22
 CLANG ?= clang-$(LLVM_MAJOR)
 CLANGXX ?= clang++-$(LLVM_MAJOR)
 PYTHON ?= python3
-# Cross compilers look for a linker of that architecture's name; lld is one for all. mold's of Debian 12 is young on arm.
+# g++ looks for an ld.lld without a version, which is in this directory. It links for all architectures; Debian 12's mold is young on arm.
 LLD_DIR := $(patsubst %/,%,$(dir $(realpath $(call have,ld.lld-$(LLVM_MAJOR)))))
 # A release is linked by lld, which makes it 0.1 MB smaller than mold does (-O2: strings that end alike share their bytes).
-LINKER := $(if $(CROSS),$(LLD_DIR:%=-fuse-ld=lld -B%),$(if $(and $(call have,mold),$(if $(LLD_DIR),$(filter-out release,$(V)),x)),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld)))
+LINKER := $(if $(CROSS),$(LLD_DIR:%=-fuse-ld=lld -B%),$(if $(and $(call have,mold),$(if $(LLD_DIR),$(filter-out release,$(V)),x)),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld -B%)))
 
 # For the release and all third-party code. test/tools/check_hardening.py verifies the result.
 # glibc has no start-up code for a static PIE on armhf, and that CPU has no control-flow protection.

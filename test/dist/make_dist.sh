@@ -28,6 +28,7 @@ for part; do
   name=skerry-linux-$arch
   # The link to the debug file holds a checksum of paths.
   case $arch in amd64) tool=x86_64-linux-gnu- ;; arm64) tool=aarch64-linux-gnu- ;; armhf) tool=arm-linux-gnueabihf- ;; esac
+  [ "$arch" = "$(dpkg --print-architecture)" ] || tool=$third_party/$arch/compiler/usr/bin/$tool
   "${tool}objcopy" --remove-section=.gnu_debuglink "$executable" "$new/$name"
   chmod 755 "$new/$name"
   grep -qaF "$commit" "$new/$name" || die "$executable is not of commit $commit"

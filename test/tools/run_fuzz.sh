@@ -14,7 +14,7 @@ run_isolated() {
     mount --bind "$corpus" "$corpus" &&
     mount -t tmpfs tmpfs "$corpus/tmp" &&
     mount -o remount,bind,ro / &&
-    # The sanitizers of clang 14 fail at random when address space randomization uses many bits.
+    # The sanitizers can fail at random when address space randomization uses many bits.
     TMPDIR=$corpus/tmp exec setarch -R "$@"
 }
 

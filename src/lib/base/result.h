@@ -152,8 +152,8 @@ using Status = Result<void>;
 
 }  // namespace skerry
 
-// TRY(expr): the value, or returns the Error from the enclosing function, which returns a Result. Not in a braced list:
-// g++ 12 leaks its elements.
+// TRY(expr): the value, or returns the Error from the enclosing function, which returns a Result. It is a statement
+// expression, an extension of GCC and Clang.
 #define TRY(expr)                                                  \
   ({                                                               \
     auto try_result_ = (expr);                                     \

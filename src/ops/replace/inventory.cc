@@ -96,7 +96,7 @@ void Inventory::look_at_state(const Holding& holding) {
   for (const auto& setting : holding.value.items())
     if (setting.key() != "deed" && setting.key() != "secret") about["holding"][setting.key()] = setting.value();
   const Result<std::string> identity = auth::read_secret_file(parts_.data_dir + "/agent/identity.json");
-  if (!identity && identity.error().is(Reason::kInternalError)) read_error_ = identity.error().message;
+  if (!identity && !identity.error().is(Reason::kNotFound)) read_error_ = identity.error().message;
   const Json joined = json::parse_json(identity.value_or("")).value_or(Json());
   for (const char* told : {"serverCA", "clientCA", "clusterIDs", "tokenCA", "config"})
     if (joined.contains(told)) about["cluster"][told] = joined[told];

@@ -109,8 +109,9 @@ Session::Call& Session::ask(std::string_view authority, std::string_view path, s
                                            {":path", path},
                                            {":authority", authority},
                                            {"content-type", "application/grpc"},
-                                           {"te", "trailers"}};
-  if (timeout) headers.push_back({"grpc-timeout", time});
+                                           {"te", "trailers"},
+                                           {"grpc-timeout", time}};
+  if (!timeout) headers.pop_back();
   auto body = body_with(message);
   const int32_t stream = session_.request(headers, body.get());
   unsent_[stream] = std::move(body);
