@@ -85,7 +85,7 @@ uint64_t RunningNode::now() {
 
 // Every unlocking: draws the consequences of what was done under the lock, and then wakes and calls who is concerned.
 void RunningNode::release() {
-  ConditionVariable* wake[std::size(workers_) + 1];
+  ConditionVariable* wake[std::extent_v<decltype(workers_)> + 1];
   size_t woken = 0;
   bool changed = false;
   if (started_ && !stopping_) {
