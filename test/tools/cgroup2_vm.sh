@@ -49,7 +49,7 @@ if [ -n "${SECURITY:-}" ]; then
   (cd "$work" && apt-get -qq download apparmor secilc libsepol2 2>/dev/null && for package in *.deb; do dpkg -x "$package" tools; done)
   cp "$(dirname "$0")/cgroup2_vm_confinement.sh" "$guest/root/confinement.sh"
   cp "$work/tools/sbin/apparmor_parser" "$guest/sbin/"
-  ldd "$guest/sbin/apparmor_parser" | grep -o '/lib[^ ]*' | xargs cp --parents -t "$guest"
+  LD_LIBRARY_PATH=/lib/x86_64-linux-gnu ldd "$guest/sbin/apparmor_parser" | grep -o '/lib[^ ]*' | xargs cp --parents -t "$guest"
   LD_LIBRARY_PATH=$work/tools/lib/x86_64-linux-gnu "$work/tools/usr/bin/secilc" -f /dev/null -o "$guest/root/policy" "$(dirname "$0")/cgroup2_vm_policy.cil"
 fi
 if [ -n "${CONTAINER:-}" ]; then
@@ -59,7 +59,7 @@ if [ -n "${CONTAINER:-}" ]; then
   plugins=(/usr/lib/cni/{bridge,host-local,loopback})
   cp "${engine[@]}" "$guest/bin/"
   cp --parents "${plugins[@]}" "$guest"
-  ldd "${engine[@]}" "${plugins[@]}" | grep -oP '\s\K/lib\S*' | sort -u | xargs cp --parents -t "$guest"
+  LD_LIBRARY_PATH=/lib/x86_64-linux-gnu ldd "${engine[@]}" "${plugins[@]}" | grep -oP '\s\K/lib\S*' | sort -u | xargs cp --parents -t "$guest"
 fi
 busybox depmod -b "$guest" "$version" 2>/dev/null || true
 [ -s "$guest/$modules/modules.dep" ] || (cd "$guest/$modules" && busybox depmod -n -b "$guest" "$version" >modules.dep)

@@ -8,7 +8,9 @@ PYTHON = "/usr/bin/python3"
 
 def libraries(programs, root=""):
     """What they need, as {path in the image: path here}. `root`: where packages were unpacked."""
-    found = subprocess.check_output(["ldd", *programs], text=True, env={**os.environ, "LD_LIBRARY_PATH": ":".join(glob.glob(root + "/usr/lib/*-linux-*"))})
+    # The host may prefer another compiler's libraries, in a directory that the image's loader does not search.
+    directories = glob.glob(root + "/usr/lib/*-linux-*") + glob.glob("/lib/*-linux-*")
+    found = subprocess.check_output(["ldd", *programs], text=True, env={**os.environ, "LD_LIBRARY_PATH": ":".join(directories)})
     return {path.removeprefix(root): path for path in re.findall(r"(/\S+) \(0x", found)}
 
 
