@@ -11,7 +11,7 @@ export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_f
 GCC_MAJOR := 16
 HOST_GCC := $(if $(call have,g++),$(shell g++ -dumpversion),none)
 ifneq ($(filter-out deps help clean down demo format format-check layers release-report,$(or $(MAKECMDGOALS),all)),)
-  ifneq ($(shell [[ $(HOST_GCC) != none ]] && (($(firstword $(subst ., ,$(HOST_GCC))) >= $(GCC_MAJOR))) && echo yes || true),yes)
+  ifneq ($(shell [ $(firstword $(subst ., ,$(HOST_GCC))) -ge $(GCC_MAJOR) ] 2>/dev/null && echo yes || true),yes)
     $(error Skerry needs GCC $(GCC_MAJOR) or later as gcc and g++ in PATH, and found $(HOST_GCC))
   endif
 endif
