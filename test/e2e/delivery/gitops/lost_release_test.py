@@ -5,7 +5,7 @@ from pathlib import Path
 
 from follower import APPS, CORE, Follower, config, git, manifest
 from lib import check, done
-from lib.faults import unreadable
+from lib.faults import replace_with_directory, unreadable
 
 SECRET = """apiVersion: v1
 kind: Secret
@@ -55,10 +55,9 @@ check(s.value("farewell") and not s.value("b"), "with its hook")
 
 s.must("DELETE", CORE + "configmaps/farewell")
 release = next(install("stuck", "hooked").iterdir())
-release.unlink()
-release.symlink_to(release)
+replace_with_directory(release)  # Until the deletion, a sync would render the release again and replace a link.
 s.must("DELETE", APPS + "stuck")
 s.until("a lasting error names the file", lambda: str(release) in s.get(APPS + "stuck")["status"]["message"])
-release.unlink()
+release.rmdir()
 s.until("without it the deletion continues", lambda: not s.get(APPS + "stuck") and not s.value("b"))
 done()
