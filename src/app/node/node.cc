@@ -165,6 +165,7 @@ Status NodeProcess::start_components() {
   // These need the loaded mirror.
   if (local_changes_) list.add("local changes", *local_changes_);
   list.add_start("network policies", [this] { network_->policies().start(); });
+  list.add_start("check of the mirror's reads", [this] { return core_->store().check_reads(); });
   list.add_stop("service proxy", [this] { network_->services().stop_proxy(); });
   list.add("ingress", network_->ingress_proxy());
   list.add("node backup", *node_backup_);

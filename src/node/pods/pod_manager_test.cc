@@ -96,7 +96,7 @@ struct Life : TestLife {
     outbox.start();
     tokens.start();
     if (before_mirror) before_mirror(*this);
-    mirror->start();
+    REQUIRE(mirror->start());
   }
   ~Life() {
     server.hang_up();

@@ -92,8 +92,7 @@ struct TestPod {
 
   bool start_mirror() {
     server.objects[api::kNamespaces] = {test_object("Namespace", "", "kube-system")};
-    life.mirror->start();
-    return eventually([&] { return life.mirror->source(api::kPods).synced(); });
+    return life.mirror->start() && eventually([&] { return life.mirror->source(api::kPods).synced(); });
   }
 
   // How often an event with this reason has been recorded. Events are sent in order, so a marker shows when all are

@@ -150,7 +150,7 @@ class Mirror::Collection final : public client::ObjectSource {
       for (auto& h : handlers_) h(object, object);
   }
 
-  void load() {
+  Status load() {
     bool some = false;
     mirror_.store_.for_each(table_of(gvr_), [&](const std::string& key, std::string value) {
       auto object = api::Object::from_bytes(make_bytes(std::move(value)));
@@ -163,7 +163,9 @@ class Mirror::Collection final : public client::ObjectSource {
       mirror_.uplink_->saw((*object)->meta().revision);
       put(*object, false);
     });
+    TRY(mirror_.store_.check_reads());  // Once it is synced, a missing pod counts as deleted.
     if (some) set_synced(loaded_some_);
+    return {};
   }
   void clear() {
     for (auto& object : all()) drop(object->key());
@@ -375,13 +377,14 @@ void Mirror::on_reference(std::function<void(const std::string&)> handler) {
   reference_handlers_.push_back(std::move(handler));
 }
 
-void Mirror::start() {
+Status Mirror::start() {
   load_singles();
-  for (auto& [gvr, collection] : collections_) collection->load();
+  TRY(store_.check_reads());
+  for (auto& [gvr, collection] : collections_) TRY(collection->load());
   std::map<api::Gvr, std::string> chartered;
   {
     const MutexLock l(mutex_);
-    if (started_) return;
+    if (started_) return {};
     started_ = true;
     for (auto& [uid, references] : references_) follow(references);
     for (auto& [who, kept] : kept_) follow(kept.references);
@@ -393,6 +396,7 @@ void Mirror::start() {
   }
   for (auto& [gvr, collection] : collections_)
     if (!chartered.contains(gvr) && gvr != api::pod_certificates::kTrustBundles) collection->start();
+  return {};
 }
 
 void Mirror::stop() {

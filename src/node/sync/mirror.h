@@ -71,8 +71,8 @@ class Mirror final : public client::NodeSources {
   // Reports that an object that a pod needs has changed or is known to be missing.
   void on_reference(std::function<void(const std::string& pod_uid)> handler);
 
-  // Delivers the stored objects to the handlers, then starts the watches.
-  void start();
+  // Delivers the stored objects to the handlers, then starts the watches. Fails like MirrorStore::check_reads().
+  Status start();
   void stop();
 
   // client::NodeSources. A source accepts handlers at any time, and first reports its objects to them as additions.

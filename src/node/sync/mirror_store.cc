@@ -152,13 +152,13 @@ MirrorStore::~MirrorStore() {
 }
 
 // Whether there is another row.
-bool MirrorStore::step(Result<store::Statement>& select) {
+Result<bool> MirrorStore::step(Result<store::Statement>& select) {
   constexpr uint64_t kErrorsPerMessage = 1000;
   const Result<bool> has_row = select ? select->step() : select.error();
   if (has_row) return *has_row;
-  if (read_errors_++ % kErrorsPerMessage == 0)
-    LOG_ERROR("mirror", "cannot read " << path_ << ": " << has_row.error().message);
-  return false;
+  Error error = internal_error("cannot read " + path_ + ": " + has_row.error().message);
+  if (read_errors_++ % kErrorsPerMessage == 0) LOG_ERROR("mirror", error.message);
+  return error;
 }
 
 std::vector<std::string> MirrorStore::tables() {
@@ -169,7 +169,7 @@ std::vector<std::string> MirrorStore::tables() {
       store::Statement::prepare(*db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
   for (std::string last;; last = found.back()) {
     if (next) next->bind(1, last);
-    if (!step(next)) return found;
+    if (!step(next).value_or(false)) return found;
     found.emplace_back(next->blob(0));
     next->reset();
   }
@@ -183,13 +183,17 @@ void MirrorStore::for_each(const std::string& table, const std::function<void(co
     const MutexLock d(db_mutex_);
     auto select = store::Statement::prepare(*db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
     if (select) select->bind(1, table).bind(2, prefix);
-    while (step(select) && select->blob(0).starts_with(prefix)) keys.emplace_back(select->blob(0));
+    while (step(select).value_or(false) && select->blob(0).starts_with(prefix)) keys.emplace_back(select->blob(0));
   }
   for (auto& key : keys)
     if (auto value = get(table, key)) f(key, **value);
 }
 
 std::optional<Bytes> MirrorStore::get(const std::string& table, const std::string& key) {
+  return read(table, key).value_or(std::nullopt);
+}
+
+Result<std::optional<Bytes>> MirrorStore::read(const std::string& table, const std::string& key) {
   {
     const MutexLock l(mutex_);
     if (auto it = pending_.find({table, key}); it != pending_.end())
@@ -199,7 +203,7 @@ std::optional<Bytes> MirrorStore::get(const std::string& table, const std::strin
   auto select = store::Statement::prepare(
       *db_, "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
   if (select) select->bind(1, table).bind(2, key);
-  if (!step(select)) return std::nullopt;
+  if (!TRY(step(select))) return std::nullopt;
   MirrorRow row{table, key, std::string(select->blob(0))};
   if (const auto sum = select->integer_or_null(1); !sum || row.mend(*sum))
     if (auto value = os::decrypt_stored(path_, std::move(row.value))) return make_bytes(std::move(*value));

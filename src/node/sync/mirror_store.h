@@ -47,7 +47,9 @@ class MirrorStore {
   void for_each(const std::string& table, const std::function<void(const std::string& key, std::string value)>& f,
                 const std::string& prefix = "");
   // Sees pending writes too. A value that fails its checksum and cannot be repaired counts as absent.
-  std::optional<Bytes> get(const std::string& table, const std::string& key) EXCLUDES_LOCK(db_mutex_, mutex_);
+  Result<std::optional<Bytes>> read(const std::string& table, const std::string& key) EXCLUDES_LOCK(db_mutex_, mutex_);
+  // Like read(), but a row that cannot be read counts as absent too.
+  std::optional<Bytes> get(const std::string& table, const std::string& key);
   // Sets the row, or erases it if `value` is null. The write is committed after `within` at the latest.
   void put(const std::string& table, const std::string& key, Bytes value, milliseconds within = kSoon);
   // Counts the writes with a delay of at most kSoon.
@@ -67,7 +69,7 @@ class MirrorStore {
  private:
   struct Link;
   MirrorStore(std::string path, store::Database db, Executor& executor);
-  bool step(Result<store::Statement>& select);
+  Result<bool> step(Result<store::Statement>& select);
   bool commit() EXCLUDES_LOCK(db_mutex_, mutex_);
   void schedule_commit(milliseconds within) REQUIRES_LOCK(mutex_);
 

@@ -4,6 +4,7 @@
 
 #include "kube/api/node_outline.h"
 #include "lib/base/guarded.h"
+#include "node/sync/test_read_fault.h"
 #include "node/sync/test_server.h"
 
 using namespace skerry;
@@ -21,12 +22,32 @@ api::ObjectPtr config_map(const std::string& name) { return test_object("ConfigM
 
 // With the mirror's own threads.
 struct Life : TestLife {
-  Life(const TestFolder& folder, TestServer& uplink) : TestLife(folder, uplink) { mirror->start(); }
+  Life(const TestFolder& folder, TestServer& uplink) : TestLife(folder, uplink) { REQUIRE(mirror->start()); }
   ~Life() { end(); }
   bool has(const std::string& name) const { return mirror->lookup({api::kConfigMaps, "default", name}).has_value(); }
 };
 
 }  // namespace
+
+TEST_CASE("mirror: it does not start without pods that it cannot read") {
+  TestFolder folder;
+  TestServer server;
+  server.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}}, {api::kPods, {pod("web", {})}}};
+  {
+    Life online(folder, server);
+    CHECK(eventually([&] { return online.mirror->source(api::kPods).get("default/web") != nullptr; }));
+  }
+  server.be(Mood::kSilent);
+  {
+    TestLife failing(folder, server);
+    const MirrorReadFault fault(folder.path + "/mirror.db");
+    CHECK_FALSE(failing.mirror->start());
+    CHECK_FALSE(failing.mirror->source(api::kPods).synced());
+  }
+  server.be(Mood::kSilent);
+  Life offline(folder, server);
+  CHECK(offline.mirror->source(api::kPods).get("default/web") != nullptr);
+}
 
 TEST_CASE("mirror: without a server, nothing is forgotten that a pod refers to") {
   TestFolder folder;
@@ -93,7 +114,7 @@ TEST_CASE("mirror: what a pod needs is followed step by step, and is there in th
     Guarded<std::vector<std::string>> told;
     Following(const TestFolder& f, TestServer& s) : TestLife(f, s, references_of_claims) {
       mirror->on_reference([this](const std::string& uid) { told.lock()->push_back(uid); });
-      mirror->start();
+      REQUIRE(mirror->start());
     }
     ~Following() { end(); }
     bool has(const Reference& r) const { return mirror->lookup(r).has_value(); }

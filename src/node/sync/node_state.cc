@@ -18,11 +18,11 @@ void put_state_entry(MirrorStore& store, const std::string& key, std::optional<s
 
 }  // namespace
 
-std::optional<std::string> NodeState::get(const std::string& key) const {
-  const std::optional<Bytes> value = store_.get(kTable, key);
-  if (!value) return std::nullopt;
-  return **value;
+Result<std::optional<std::string>> NodeState::read(const std::string& key) const {
+  return TRY(store_.read(kTable, key)).transform([](const Bytes& value) { return *value; });
 }
+
+std::optional<std::string> NodeState::get(const std::string& key) const { return read(key).value_or(std::nullopt); }
 
 NodeState::Entries NodeState::list(const std::string& prefix) const {
   Entries entries;

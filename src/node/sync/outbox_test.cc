@@ -87,7 +87,7 @@ TEST_CASE("outbox: a pod's end is on disk before the server hears of it, and sta
     };
     {
       Life life(folder, server);
-      life.mirror->start();
+      REQUIRE(life.mirror->start());
       REQUIRE(eventually([&] { return life.mirror->fresh(api::kPods); }));
       life.outbox.put_status("default", "job", "uid-job", status);
       REQUIRE(life.outbox.reconcile("uid-job"));
@@ -111,7 +111,7 @@ TEST_CASE("outbox: a status that the server has, but for null members, is not se
   server.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}},
                     {api::kPods, {api::Object::from_json(pod)}}};
   Life life(folder, server);
-  life.mirror->start();
+  REQUIRE(life.mirror->start());
   REQUIRE(eventually([&] { return life.mirror->fresh(api::kPods); }));
   for (const std::string ready : {"True", "False"}) {
     const std::string status = R"({"conditions":[{"type":"Ready","lastProbeTime":null,"status":")" + ready + "\"}]}";
@@ -219,7 +219,7 @@ TEST_CASE("outbox: a pod's end is sent again, once, if the server is restored du
   of_mirror.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}},
                        {api::kPods, {test_object("Pod", "default", "job")}}};
   Life life(folder, of_mirror);
-  life.mirror->start();
+  REQUIRE(life.mirror->start());
   REQUIRE(eventually([&] { return life.mirror->fresh(api::kPods); }));
   struct Restored final : client::Client {
     Mirror* mirror = nullptr;

@@ -49,7 +49,7 @@ struct CertificateRun {
         certificates({"node-1", signer, executor, *life.mirror, life.state, events, [](const std::string&) {}}) {
     server.objects[api::kNodes] = {test_object("Node", "", "node-1")};
     server.objects[api::kNamespaces] = {test_object("Namespace", "", "kube-system")};
-    life.mirror->start();
+    REQUIRE(life.mirror->start());
     REQUIRE(eventually([&] { return life.mirror->fresh(api::kNodes); }));
   }
   // Returns the pod's key or the error, once a request could have been created and answered.

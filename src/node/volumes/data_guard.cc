@@ -98,7 +98,7 @@ Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
 }
 
 Status DataGuard::check_creation(const VolumeUse& use, const std::string& path, const std::string& found_in) {
-  if (state_of(use, path) == VolumeState::kNew) return {};
+  if (TRY(is_new(use, path))) return {};
   if (is_for_restore(use)) return begin_restore_of_lost(path);
   if (is_accepted(use, volume_data::kLost) || is_accepted(use, volume_data::kRestoreIncomplete)) return {};
   if (found_in.empty()) return lost(use, path, "does not exist: is its disk mounted?");
@@ -111,7 +111,7 @@ Status DataGuard::check_creation(const VolumeUse& use, const std::string& path, 
 }
 
 Status DataGuard::created(const VolumeUse& use, const std::string& path, const std::string& root) {
-  const bool replaces = state_of(use, path) != VolumeState::kNew;
+  const bool replaces = !TRY(is_new(use, path));
   const os::Fd directory = TRY(open_volume_root(root));
   (void)set_data_mark(directory.get(), replaces ? DataMark::kAccepted : DataMark::kNew);
   if (replaces && !is_for_restore(use))
@@ -119,6 +119,13 @@ Status DataGuard::created(const VolumeUse& use, const std::string& path, const s
                    "The claim has a new, empty volume on node " + node_name_);
   record(use, path, data_mark(directory.get()));
   return {};
+}
+
+Result<bool> DataGuard::has_lost_its_files(const VolumeUse& use, const std::string& path, DataMark mark,
+                                           bool in_use) const {
+  const Note note = TRY(state_.read(note_of_volume(path)));
+  return has_lost_files(
+      {.mark = mark, .state = state_of(use, note), .was_marked = note == kNoteMarked, .in_use = in_use});
 }
 
 Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& path, const std::string& root,
@@ -133,10 +140,7 @@ Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& pat
   DataMark next = mark;
   if (!TRY(is_empty_volume(directory.get()))) {
     if (mark != DataMark::kUnsupported && mark != DataMark::kEmptiedByPod) next = DataMark::kHasFiles;
-  } else if (has_lost_files({.mark = mark,
-                             .state = state_of(use, path),
-                             .was_marked = state_.get(note_of_volume(path)) == kNoteMarked,
-                             .in_use = in_use})) {
+  } else if (TRY(has_lost_its_files(use, path, mark, in_use))) {
     if (is_for_restore(use)) {
       TRY(begin_restore_of_lost(path));
       return false;
@@ -166,7 +170,14 @@ Error DataGuard::detached(const VolumeUse& use, const std::string& path) {
                     ": is its disk mounted?");
 }
 
-bool DataGuard::was_created_here(const std::string& path) const { return state_.get(note_of_volume(path)).has_value(); }
+Result<bool> DataGuard::is_new(const VolumeUse& use, const std::string& path) const {
+  const Note note = TRY(state_.read(note_of_volume(path)));
+  return state_of(use, note) == VolumeState::kNew;
+}
+
+Result<bool> DataGuard::was_created_here(const std::string& path) const {
+  return TRY(state_.read(note_of_volume(path))).has_value();
+}
 
 void DataGuard::forget(const std::string& path) {
   state_.erase(note_of_volume(path));
@@ -179,8 +190,7 @@ Json DataGuard::newest(const api::Gvr& gvr, const Json& known) const {
   return mirrored && (*mirrored)->meta().uid == meta.uid ? (*mirrored)->json() : known;
 }
 
-VolumeState DataGuard::state_of(const VolumeUse& use, const std::string& path) const {
-  const auto note = state_.get(note_of_volume(path));
+VolumeState DataGuard::state_of(const VolumeUse& use, const Note& note) const {
   const VolumeState noted = !note                  ? VolumeState::kNew
                             : note == kNoteWritten ? VolumeState::kWritten
                                                    : VolumeState::kCreated;
@@ -193,11 +203,13 @@ VolumeState DataGuard::state_of(const VolumeUse& use, const std::string& path) c
 }
 
 void DataGuard::record(const VolumeUse& use, const std::string& path, DataMark mark) {
-  const auto before = state_.get(note_of_volume(path));
+  const Result<Note> read = state_.read(note_of_volume(path));
+  const Note before = read.value_or(std::nullopt);
   const bool written = before == kNoteWritten || mark == DataMark::kHasFiles || mark == DataMark::kEmptiedByPod;
   const bool marked = mark != DataMark::kNone && mark != DataMark::kUnsupported;
   const char* note = written ? kNoteWritten : marked ? kNoteMarked : kNoteCreated;
-  if (before != note) state_.put(note_of_volume(path), note);
+  // A note that cannot be read may say that the volume has had files.
+  if (before != note && (read || written)) state_.put(note_of_volume(path), note);
 
   const VolumeState state = written ? VolumeState::kWritten : VolumeState::kCreated;
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);

@@ -4,13 +4,14 @@
 // note of the mirror, which needs no server; and the marks beside the data (data_marks.h). It never waits for the
 // server.
 //
-// Every refusal is an Error with the reason Gone, whose message names the cause and the remedies. In all calls, `path`
-// is the volume's spec.local.path.
+// Every refusal is an Error with the reason Gone, whose message names the cause and the remedies. If a decision needs a
+// note that cannot be read, the call fails with that error. In all calls, `path` is the volume's spec.local.path.
 //
 // Threads: any, but one call at a time for a volume.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "kube/api/volume_data.h"
@@ -54,15 +55,15 @@ class DataGuard {
   Error detached(const VolumeUse& use, const std::string& path);
 
   // Whether the volume has never been created.
-  bool is_new(const VolumeUse& use, const std::string& path) const {
-    return state_of(use, path) == api::volume_data::State::kNew;
-  }
-  bool was_created_here(const std::string& path) const;
+  Result<bool> is_new(const VolumeUse& use, const std::string& path) const;
+  Result<bool> was_created_here(const std::string& path) const;
   void forget(const std::string& path);
 
  private:
+  using Note = std::optional<std::string>;
   Json newest(const api::Gvr& gvr, const Json& known) const;
-  api::volume_data::State state_of(const VolumeUse& use, const std::string& path) const;
+  api::volume_data::State state_of(const VolumeUse& use, const Note& note) const;
+  Result<bool> has_lost_its_files(const VolumeUse& use, const std::string& path, DataMark mark, bool in_use) const;
   void record(const VolumeUse& use, const std::string& path, DataMark mark);
   bool is_accepted(const VolumeUse& use, const char* reason) const;
   Error lost(const VolumeUse& use, const std::string& path, const std::string& cause);

@@ -311,7 +311,7 @@ Status LocalVolumes::erase(const Json& volume, const std::string& path) {
   const SwapRecords swaps(options_);
   TRY(swaps.check_deletion(volume));
   if (!exists(folder_of_volume(path)))
-    return guard_.was_created_here(path)
+    return TRY(guard_.was_created_here(path))
                ? internal_error(folder_of_volume(path) + " is not there: is its disk mounted?")
                : Status();
   (void)os::limit_project(path, 0);
@@ -362,9 +362,8 @@ Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
   TRY(make_directories(folder, 0700));
   const bool quotas = os::has_project_quotas(folder);
   // A volume whose loss was accepted is empty, whatever it was once filled from.
-  const auto fill = [&](const std::string& root) {
-    return guard_.is_new(use, path) ? fill_from_snapshot(use, root) : Status();
-  };
+  const bool is_new = TRY(guard_.is_new(use, path));
+  const auto fill = [&](const std::string& root) { return is_new ? fill_from_snapshot(use, root) : Status(); };
   if (!quotas && check_disk_files()) {
     const int64_t bytes = TRY(disk_file_size_of(path, use));
     TRY(make_disk_file(disk_file_of(path), bytes, use, [&] { return fill(use.directory); }));

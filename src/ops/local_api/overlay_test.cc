@@ -30,7 +30,7 @@ struct OverlayFixture {
     return text;
   }
   void start() {
-    node.mirror->start();
+    REQUIRE(node.mirror->start());
     REQUIRE(agent::eventually([this] { return node.mirror->fresh(api::kEndpointSlices); }));
   }
 
@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(OverlayFixture, "overlay: the mirror caches and stores only th
   node.end();
   server.be(agent::TestServer::Mood::kRefuses);
   const agent::TestLife restarted(folder, server);
-  restarted.mirror->start();
+  REQUIRE(restarted.mirror->start());
   CHECK(tags(restarted.mirror->source(api::kEndpointSlices).all()) == "server ");
 }
 
