@@ -123,21 +123,20 @@ void Inventory::look_at_state(const Holding& holding) {
 
 // A corrupt mirror loses its notes, and a missing note otherwise means that the volume was deleted. An empty note tells
 // the two apart, so that a volume that is lost too keeps its backup. Earlier releases do not write that note.
-void Inventory::recall_volumes(const Json& before) {
+Status Inventory::recall_volumes(const Json& before) {
   const std::string prefix = agent::state_keys::kReplicatedVolumes;
-  const uint64_t errors = parts_.store.read_errors();
-  const bool has_lost_notes = !parts_.state.get(prefix + "/");
+  const bool has_lost_notes = !TRY(parts_.state.read(prefix + "/"));
   for (const auto& part : json::object_or_empty(before).items()) {
     if (!is_volume_key(part.key())) continue;
     const std::string path = path_of_volume_key(part.key());
-    if (parts_.state.get(prefix + path)) continue;
-    if (parts_.store.read_errors() != errors) return;
+    if (TRY(parts_.state.read(prefix + path))) continue;
     const bool had_empty_note = is_packed(part.value()) || part.value().contains("completeOn");
     if (!os::exists(path) && !os::exists(path + ".img") && !(has_lost_notes && had_empty_note)) continue;
     parts_.state.put(prefix + path, json::dump(note_of_part(part.value())));
     looked_.clear();
   }
-  if (has_lost_notes && parts_.store.read_errors() == errors) parts_.state.put(prefix + "/", "{}");
+  if (has_lost_notes) parts_.state.put(prefix + "/", "{}");
+  return {};
 }
 
 // One whose data is not there has no stamp: its disk may be missing, so its copy stays.
@@ -179,7 +178,7 @@ void Inventory::keep_parts_of(const Json& before) {
   looked_.clear();
   for (const auto& part : json::object_or_empty(before).items()) {
     if (part.key() != "state" && now_.contains(part.key())) continue;
-    if (is_volume_key(part.key()) && read_error_ != kMirrorReadError) continue;  // Only the mirror lists them.
+    if (is_volume_key(part.key()) && !is_mirror_unreadable_) continue;  // Only the mirror lists them.
     Json& kept = now_[part.key()] = is_volume_key(part.key()) ? note_of_part(part.value()) : Json::object();
     for (const char* field : {"stamp", "group"})
       if (part.value().contains(field)) kept[field] = part.value()[field];
@@ -189,9 +188,10 @@ void Inventory::keep_parts_of(const Json& before) {
 bool Inventory::differs_from(const Json& before, const Holding& holding) {
   read_error_.clear();
   const uint64_t errors = parts_.store.read_errors();
-  recall_volumes(before);
+  const Status recalled = recall_volumes(before);
   look_at_state(holding);
-  if (parts_.store.read_errors() != errors) read_error_ = kMirrorReadError;
+  is_mirror_unreadable_ = !recalled || parts_.store.read_errors() != errors;
+  if (is_mirror_unreadable_) read_error_ = kMirrorReadError;
   if (!read_error_.empty()) keep_parts_of(before);
   look_at_volumes();
   const milliseconds kept_for =
@@ -275,7 +275,8 @@ Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
     const std::string& key = wanted.key();
     Json part = json::find(before, key);
     if (!part.contains("chunks")) continue;
-    if (!is_volume_key(key) && !read_error_.empty()) {  // It may be impossible to copy it again.
+    const bool may_be_last_copy = !is_volume_key(key) && !read_error_.empty();  // It may not be readable again.
+    if (may_be_last_copy) {
       deposit.replicate(part);
       const auto has_it = [&](const Neighbour& peer) { return deposit.has_all_of(peer.name, part); };
       if (key == "state" && !deposit.all_have(part) && std::ranges::any_of(deposit.keepers(), has_it))
@@ -286,7 +287,7 @@ Result<Json> Inventory::carry_over(Deposit& deposit, const Json& before) {
       const std::string notice = TRY(add_version_notice(deposit));
       part["chunks"] = json::str(part, "chunks").replace(0, kIdLetters, notice);
     }
-    if (!rests(key)) deposit.replicate(part);
+    if (!may_be_last_copy && !rests(key)) deposit.replicate(part);
     parts[key] = std::move(part);
   }
   return parts;
@@ -338,7 +339,7 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
   }
   mark_incomplete(deposit, holding, parts);
   if (!read_error_.empty() && parts.contains("state")) return parts;
-  if (read_error_ == kMirrorReadError) return internal_error(read_error_);
+  if (is_mirror_unreadable_) return internal_error(read_error_);
   const uint64_t errors = parts_.store.read_errors();
   Json& state = parts["state"] = now_["state"];
   state["chunks"] = TRY(deposit.add([this](const backup::Sink& out) { return write_state(out, true); }, true));

@@ -68,7 +68,7 @@ class Inventory {
   void look_at_files();
   void look_at_images();
   void look_at_state(const Holding& holding);
-  void recall_volumes(const Json& before);
+  Status recall_volumes(const Json& before);
   void keep_parts_of(const Json& before);
   void look_at_volumes();
   Status write_state(const backup::Sink& out, bool passing_too);
@@ -85,6 +85,7 @@ class Inventory {
   std::string files_, images_;               // rows
   std::string looked_;                       // what the state's stamp and the layers were worked out from
   std::string read_error_;                   // of the last look; empty if it was complete
+  bool is_mirror_unreadable_ = false;        // That error was the mirror's.
   std::map<std::string, Observed> resting_;  // by path
   std::map<std::string, Rest> rests_;        // by group or key
   SnapshotCache snapshots_;
