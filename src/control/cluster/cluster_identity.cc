@@ -14,6 +14,9 @@ std::string identity_file(const std::string& tls_dir) { return tls_dir + "/clust
 Status check_identity(const IdentityParts& parts) {
   if (parts.store.empty()) {
     // The file is written last: without it, a first start may have ended between the certificates and the first object.
+    if (!parts.read_error.empty())
+      return Error(Reason::kGone, "the store is empty, but this server has had a cluster: its objects were lost (" +
+                                      parts.read_error + ")");
     if (parts.certificates.empty()) return {};
     return Error(Reason::kGone, "the store is empty, but this server has the certificates of cluster " +
                                     parts.certificates + ": its objects were lost");
@@ -36,7 +39,8 @@ IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
   parts.has_certificates = os::exists(tls_dir + "/server-ca.crt");
   for (const char* name : kEssentialKeys)
     if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
-  if (auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
+  if (const auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
+  else if (!text.error().is(Reason::kNotFound)) parts.read_error = text.error().message;
   return parts;
 }
 

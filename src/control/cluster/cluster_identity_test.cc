@@ -16,6 +16,8 @@ TEST_CASE("identity: a server starts when its parts are of one cluster, or all n
       {"as it should be", {"a", true, "a"}, true},
       {"of a version that wrote no identity", {"", true, "a"}, true},
       {"the store was lost", {"a", true, ""}, false},
+      {"the store was lost, and the file is unreadable", {"", true, "", "", "I/O error"}, false},
+      {"only the file is unreadable", {"", true, "a", "", "I/O error"}, true},
       {"the certificates were lost", {"", false, "a"}, false},
       {"the certificates were lost but for the file", {"a", false, "a"}, false},
       {"somebody else's store", {"a", true, "b"}, false},

@@ -11,6 +11,7 @@
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 
 namespace skerry::app {
 namespace {
@@ -91,7 +92,7 @@ Status check_cluster_keys(const Files& files) {
 
 Files keys_missing_here(const Layout& layout, const Files& files) {
   const auto is_lost = [&](const std::string& name) {
-    return !attached_text(files, name).empty() && !os::exists(layout.server_dir() + "/" + name);
+    return !attached_text(files, name).empty() && !os::is_present(layout.server_dir() + "/" + name).value_or(true);
   };
   Files missing;
   for (const store::AttachedFile& file : files) {

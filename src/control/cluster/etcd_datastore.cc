@@ -134,7 +134,10 @@ Status join_by_keys_record(const DatastoreParts& parts, const std::string& recor
 
 // They may have been changed while this server was away.
 Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& record) {
-  const Json own = own_keys(parts.options, parts.layout).value_or(Json());
+  // Without the newer keys, this server would later write its own over them in etcd.
+  const Result<Json> read = own_keys(parts.options, parts.layout);
+  if (!read && read.error().is(Reason::kInternalError)) return read.error();
+  const Json own = read.value_or(Json());
   if (record.starts_with(auth::sha256_hex(json::dump(own)))) return {};
   const std::string secret(trim(json::str(own, {"files", "server-token"})));
   const std::string keys = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});

@@ -18,6 +18,9 @@ namespace {
 Result<bool> has_keys_of_snapshot(const Layout& layout, const std::string& draft, const Files& attached) {
   const IdentityParts here = read_identity(layout.server_dir() + "/tls", "");
   if (!here.has_certificates) return false;
+  if (!here.read_error.empty())
+    return internal_error("cannot tell whether this server's keys belong to the snapshot's cluster: " +
+                          here.read_error + ". To replace them with the snapshot's keys, delete that file");
   if (const std::string named(trim(attached_text(attached, backup::kIdentityFile))); !named.empty())
     return here.certificates == named;
   // Earlier versions attached no identity until the server had written its file.
@@ -49,13 +52,20 @@ crypt::Keyring with_keys_of(const crypt::Keyring& own, const crypt::Keyring& oth
   return crypt::Keyring(std::move(rules));
 }
 
+// Empty if the file is missing or damaged. Later snapshots may need the keys in one that is only unreadable.
+Result<std::string> own_encryption_keys(const Layout& layout) {
+  const Result<std::string> text = os::read_checked(encryption_file(layout), 1 << 20);
+  if (text || !text.error().is(Reason::kInternalError)) return text.value_or("");
+  return internal_error(text.error().message + ". To use only the snapshot's encryption keys, delete that file");
+}
+
 // Adds the snapshot's encryption keys to the server's if those cannot decrypt it.
 Status complete_encryption_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
                                 const Files& attached, RestoredKeys& keys) {
   const std::string given = options.encryption_provider_config;
   std::string text = attached_text(keys.files, kKeysFile);
   if (!given.empty()) text = os::read_file(given, 1 << 20).value_or("");
-  else if (text.empty() && !keys.replaces_all) text = os::read_checked(encryption_file(layout), 1 << 20).value_or("");
+  else if (text.empty() && !keys.replaces_all) text = TRY(own_encryption_keys(layout));
   const crypt::Keyring own = keyring_in(text);
   std::string failure = TRY(decryption_failure(draft, own));
   if (!failure.empty() && given.empty() && !attached_text(attached, kKeysFile).empty()) {

@@ -6,6 +6,7 @@ from contextlib import closing
 from pathlib import Path
 
 from lib import SKERRY, Server, check, done, poll, sh, temp_dir
+from lib.faults import unreadable
 
 SECRETS = "/api/v1/namespaces/default/secrets"
 server = Server("--secrets-encryption")
@@ -60,6 +61,15 @@ check((state / "tls/server-ca.crt").read_text() == rotated_ca, "it keeps the ser
 server.start()
 check(server.call("GET", "/api", token=account)[0] == 200, "tokens of service accounts are accepted")
 server.stop()
+
+for name in ("encryption-config.json", "tls/cluster-id"):
+    with unreadable(state / name):
+        refused = restore(first)
+        check(refused.returncode != 0 and name in refused.stderr and "delete that file" in refused.stderr, f"a restore stops at an unreadable {name}")
+        check((state / name).is_symlink() and (state / "tls/server-ca.crt").read_text() == rotated_ca, "and replaces no key")
+        (state / name).unlink()
+        check(restore(second).returncode == 0 and (state / name).is_file(), "without that file, it takes the snapshot's")
+    (state / f"{name}.readable").unlink()
 
 shutil.rmtree(state)
 check(restore(first).returncode == 0 and restore(second).returncode == 0, "a snapshot is restored over an older one")
