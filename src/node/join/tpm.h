@@ -14,6 +14,7 @@
 namespace skerry::identity {
 
 Result<std::string> seal_to_tpm(const std::string& device, std::string_view secret);  // at most 128 bytes
+// Invalid if this TPM refuses it, as another or a cleared one does. After any other error, a later call may succeed.
 Result<std::string> unseal_from_tpm(const std::string& device, std::string_view sealed);
 
 // Pure: takes a length of two bytes and so many bytes off `bytes`, as the TPM frames all that has no fixed size.

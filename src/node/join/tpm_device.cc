@@ -16,6 +16,7 @@ namespace {
 constexpr uint32_t kFlushContext = 0x165, kOwner = 0x40000001;
 constexpr uint32_t kWithoutSessions = 0x8001, kWithSessions = 0x8002;
 constexpr uint32_t kYielded = 0x908, kTesting = 0x90a, kRetry = 0x922;
+constexpr uint32_t kFormatOne = 0x80;  // The code names a handle, parameter or session that the TPM refuses.
 constexpr uint32_t kEcc = 0x23, kP256 = 3;
 constexpr uint32_t kStorageKey = kFixedObject | 0x30020;  // restricted, decrypt and sensitiveDataOrigin
 constexpr size_t kHeadBytes = 10;
@@ -81,8 +82,8 @@ Result<TpmDevice::Loaded> TpmDevice::run(const Command& command, size_t handle_b
     if (code == 0 && answer.size() >= parameters_at)
       return Loaded{number_in(answer.substr(kHeadBytes, handle_bytes)), answer.substr(parameters_at)};
     if (attempt == 20 || (code != kYielded && code != kTesting && code != kRetry))
-      return internal_error("TPM command 0x" + hex_encode(two(command.code)) + " failed with code 0x" +
-                            hex_encode(two(code)));
+      return Error((code & kFormatOne) != 0 ? Reason::kInvalid : Reason::kInternalError,
+                   "TPM command 0x" + hex_encode(two(command.code)) + " failed with code 0x" + hex_encode(two(code)));
     sleep_for(milliseconds(100));
   }
 }

@@ -72,6 +72,15 @@ Result<std::string> with_retries(decltype(identity::seal_to_tpm)* command, const
   return result;
 }
 
+// Empty if the TPM has gone, or is not the one that sealed it.
+Result<std::string> unseal_machine_key(const std::string& tpm, std::string_view sealed) {
+  if (tpm.empty()) return "";
+  const Result<std::string> secret = with_retries(identity::unseal_from_tpm, tpm, sealed);
+  if (secret || secret.error().is(Reason::kInvalid)) return secret.value_or("");
+  return internal_error("enroll: cannot unseal this machine's key: " + secret.error().message +
+                        ". To enroll with a new key and without the TPM, set tpm: off");
+}
+
 }  // namespace
 
 Facts read_hardware() {
@@ -87,12 +96,12 @@ Result<MachineKey> load_machine_key(const std::string& directory, const Facts& h
   if (!text && text.error().is(Reason::kInternalError)) return text.error();
   const Json stored = json::parse_json(text.value_or("")).value_or(Json());
   MachineKey key{base64_decode(json::str(stored, "key")).value_or(""), json::boolean(stored, "sealed")};
-  if (key.is_sealed) key.secret = with_retries(identity::unseal_from_tpm, tpm, key.secret).value_or("");
   const std::vector<std::string> macs = json::strings(json::find(stored, "macs"));
   const bool has_same_interfaces =
       macs.empty() || hardware.macs.empty() || std::ranges::find_first_of(macs, hardware.macs) != macs.end();
-  const bool is_valid = key.secret.size() == crypt::kX25519KeyBytes && json::str(stored, "serial") == hardware.serial &&
-                        has_same_interfaces;
+  const bool is_same_machine = json::str(stored, "serial") == hardware.serial && has_same_interfaces;
+  if (is_same_machine && key.is_sealed) key.secret = TRY(unseal_machine_key(tpm, key.secret));
+  const bool is_valid = is_same_machine && key.secret.size() == crypt::kX25519KeyBytes;
   if (is_valid && key.is_sealed) return key;
   const std::string secret = random.bytes(crypt::kX25519KeyBytes);
   const auto sealed = with_retries(identity::seal_to_tpm, tpm, secret);

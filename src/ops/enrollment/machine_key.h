@@ -18,7 +18,8 @@ struct MachineKey {
 
 bool has_machine_key(const std::string& directory);
 // `tpm` is a device that seals the key if it can, or empty. A new key is created if the stored one is from other
-// hardware, as in an image of a machine that had booted, or if a TPM has appeared or gone.
+// hardware, as in an image of a machine that had booted, or if a TPM has appeared, gone or been cleared. A TPM that
+// only fails is an error.
 Result<MachineKey> load_machine_key(const std::string& directory, const Facts& hardware, const std::string& tpm,
                                     Random& random);
 Status delete_machine_key(const std::string& directory);

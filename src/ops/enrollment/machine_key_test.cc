@@ -4,6 +4,7 @@
 
 #include "lib/base/testing/temp_dir.h"
 #include "lib/base/testing/unreadable.h"
+#include "lib/os/files.h"
 
 namespace skerry::enrollment {
 namespace {
@@ -18,6 +19,21 @@ TEST_CASE("machine key: one that cannot be read is not replaced") {
     CHECK_FALSE(load());
   }
   CHECK(load().value().secret == first);
+}
+
+TEST_CASE("machine key: a TPM that does not answer does not cost the machine its key") {
+  const test_support::TempDir directory;
+  SystemRandom random;
+  const std::string stored = R"({"key":"c2VhbGVk","sealed":true,"serial":"1"})";
+  REQUIRE(os::write_file_atomic(directory / "key.json", stored));
+  const auto failed = load_machine_key(directory.path(), {.serial = "1"}, "/dev/null", random);
+  REQUIRE_FALSE(failed);
+  CHECK(failed.error().message.ends_with("set tpm: off"));
+  CHECK(os::read_file(directory / "key.json").value() == stored);
+
+  const MachineKey without_tpm = load_machine_key(directory.path(), {.serial = "1"}, "", random).value();
+  CHECK_FALSE(without_tpm.is_sealed);
+  CHECK(without_tpm.secret.size() == 32);
 }
 
 }  // namespace
