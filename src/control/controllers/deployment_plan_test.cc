@@ -96,6 +96,10 @@ TEST_CASE("deployment: a new size is shared in proportion and adds up") {
   CHECK(scale_in_proportion(rolling(0, 1, 0), {with_max(rs("a", 3, 0), 5), with_max(rs("b", 1, 0), 5)}) == Sizes{0, 0});
   auto down = scale_in_proportion(rolling(5, 0, 0), {with_max(rs("a", 8, 0, 2), 10), with_max(rs("b", 2, 0, 1), 10)});
   CHECK(down == Sizes{4, 1});
+  // No ReplicaSet grows beyond the Deployment, however large its surge.
+  constexpr int64_t kHuge = 1'000'000;
+  CHECK(scale_in_proportion(rolling(4, kHuge, 0), {with_max(rs("new", 3, 0, 2), kHuge + 3),
+                                                   with_max(rs("old", 3, 3, 1), kHuge + 3)}) == Sizes{4, 3});
 }
 
 TEST_CASE("deployment: history beyond the limit goes, oldest revision first, but nothing that still runs") {
