@@ -29,7 +29,8 @@ PYTHON ?= python3
 # g++ looks for an ld.lld without a version, which is in this directory. It links for all architectures; Debian 12's mold is young on arm.
 LLD_DIR := $(patsubst %/,%,$(dir $(realpath $(call have,ld.lld-$(LLVM_MAJOR)))))
 # A release is linked by lld, which makes it 0.1 MB smaller than mold does (-O2: strings that end alike share their bytes).
-LINKER := $(if $(CROSS),$(LLD_DIR:%=-fuse-ld=lld -B%),$(if $(and $(call have,mold),$(if $(LLD_DIR),$(filter-out release,$(V)),x)),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld -B%)))
+USES_MOLD := $(and $(if $(CROSS),,$(call have,mold)),$(if $(LLD_DIR),$(filter-out release,$(V)),yes))
+LINKER := $(if $(USES_MOLD),-fuse-ld=mold,$(LLD_DIR:%=-fuse-ld=lld -B%))
 
 # For the release and all third-party code. test/tools/check_hardening.py verifies the result.
 # glibc has no start-up code for a static PIE on armhf, and that CPU has no control-flow protection.
