@@ -117,6 +117,7 @@ Status NodeProcess::create_components() {
   measured_uplink_ = std::make_unique<client::MeasuredClient>(uplink_, metrics_->series());
   TRY(create_runtime(settings.uplink_allowance));
   core_ = TRY(agent::NodeCore::open(std::move(settings), *runtime_, *measured_uplink_, clock_, components_));
+  core_->store().begin_loading();
   watch_cluster();
   create_peers();
   network_ = std::make_unique<agent::NodeNetwork>(node_network_settings(options_, layout_, config_), *core_, uplink_);
@@ -127,7 +128,7 @@ Status NodeProcess::create_components() {
   create_image_folder();
   create_node_backup();
   create_local_changes();
-  // Rows that seem absent, such as unsent local changes, would be overwritten.
+  // No component may start without the rows that it could not read.
   TRY(core_->store().check_reads());
   telemetry_ = TRY(make_node_telemetry(options_, config_, *core_, *agent_));
   create_kubelet_api();
@@ -165,7 +166,7 @@ Status NodeProcess::start_components() {
   // These need the loaded mirror.
   if (local_changes_) list.add("local changes", *local_changes_);
   list.add_start("network policies", [this] { network_->policies().start(); });
-  list.add_start("check of the mirror's reads", [this] { return core_->store().check_reads(); });
+  list.add_start("end of loading", [this] { return core_->store().end_loading(); });
   list.add_stop("service proxy", [this] { network_->services().stop_proxy(); });
   list.add("ingress", network_->ingress_proxy());
   list.add("node backup", *node_backup_);

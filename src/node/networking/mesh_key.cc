@@ -41,7 +41,7 @@ void MeshKey::publish(bool is_serving) {
 Result<http::ServerTls> MeshKey::get() {
   auto key = key_.lock();
   if (!key->cert_pem.empty()) return *key;
-  const Json stored = json::parse_json(TRY(core_.state().read(state_keys::kMeshKey)).value_or("")).value_or(Json());
+  const Json stored = json::parse_json(core_.state().get(state_keys::kMeshKey).value_or("")).value_or(Json());
   http::ServerTls own{json::str(stored, "certificate"), json::str(stored, "key")};
   if (own.cert_pem.empty()) {
     own = TRY(create_mesh_key(core_.options().node_name, core_.clock()));

@@ -76,14 +76,23 @@ Status rebuild_database(const std::string& path, const std::string& why) {
   return os::sync_directory(std::filesystem::path(path).parent_path());
 }
 
+// Gone if it is damaged.
+Result<store::Database> open_checked_database(const std::string& path) {
+  store::Database db = TRY(open_database(path));
+  const std::string wrong = check_mirror(db);
+  if (wrong.empty()) return db;
+  const int rc = db.last_code();
+  const bool lacks_resources = rc == SQLITE_CANTOPEN || rc == SQLITE_NOMEM || rc == SQLITE_BUSY;
+  return Error(lacks_resources ? Reason::kInternalError : Reason::kGone, path + ": " + wrong);
+}
+
 Result<store::Database> open_whole_database(const std::string& path, bool& is_damaged) {
   if (!os::exists(path)) std::rename((path + ".mended").c_str(), path.c_str());  // cut off between two renames
-  auto db = open_database(path);
-  if (!db && !db.error().is(Reason::kGone)) return db;
-  if (const std::string wrong = db ? check_mirror(*db) : db.error().message; !wrong.empty()) {
-    if (db) db->close();
+  auto db = open_checked_database(path);
+  if (!db && db.error().is(Reason::kGone)) db = open_checked_database(path);  // One failed read proves no damage.
+  if (!db && db.error().is(Reason::kGone)) {
     // If that fails it serves as it is: get() gives nothing that is damaged.
-    const Status rebuilt = rebuild_database(path, db ? path + ": " + wrong : wrong);
+    const Status rebuilt = rebuild_database(path, db.error().message);
     if (!rebuilt) LOG_ERROR("mirror", rebuilt.error().message);
     is_damaged = !rebuilt;
     db = open_database(path);
@@ -141,6 +150,12 @@ Result<std::unique_ptr<MirrorStore>> MirrorStore::open(const std::string& path, 
 Status MirrorStore::check_reads() const {
   if (read_errors_ == 0 || is_damaged_) return {};
   return internal_error("a read of " + path_ + " has failed; the next start checks and repairs the file");
+}
+
+Status MirrorStore::end_loading() {
+  TRY(check_reads());
+  is_loading_ = false;
+  return {};
 }
 
 MirrorStore::~MirrorStore() {
@@ -257,6 +272,7 @@ void MirrorStore::flush() { (void)commit(); }
 
 bool MirrorStore::commit() {
   const MutexLock d(db_mutex_);
+  if (is_loading_ && !check_reads()) return false;
   decltype(pending_) batch;
   {
     const MutexLock l(mutex_);

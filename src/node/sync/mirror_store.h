@@ -58,6 +58,10 @@ class MirrorStore {
   uint64_t read_errors() const { return read_errors_; }
   // Fails after such a read, unless open() could not repair the file: opening it again would not help then.
   Status check_reads() const;
+  // Between these calls, nothing is committed once check_reads() fails, because a write may replace a row that only
+  // seemed absent. If end_loading() fails, that remains so, and the node must not continue its start.
+  void begin_loading() { is_loading_ = true; }
+  Status end_loading();
 
   // Commits pending writes. This waits for the disk only if the write-ahead log needs a checkpoint.
   void flush() EXCLUDES_LOCK(db_mutex_, mutex_);
@@ -77,6 +81,7 @@ class MirrorStore {
   Executor& executor_;
   const std::shared_ptr<Link> link_;  // Timers reach the store through this, because they may outlive it.
   std::atomic<uint64_t> changes_{0}, read_errors_{0};
+  std::atomic<bool> is_loading_ = false;
   bool is_damaged_ = false;  // Only open() sets it.
 
   Mutex db_mutex_;  // Taken before mutex_.

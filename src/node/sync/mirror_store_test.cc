@@ -10,6 +10,7 @@
 #include "lib/base/testing/temp_dir.h"
 #include "lib/os/files.h"
 #include "lib/sqlite/sqlite.h"
+#include "node/sync/test_read_fault.h"
 
 using namespace skerry;
 using namespace skerry::agent;
@@ -71,6 +72,27 @@ TEST_CASE("mirror store: a read that fails is counted, and a missing row is not"
     CHECK(store->read_errors() == 3);
     CHECK_FALSE(store->check_reads());
   }
+  executor.stop();
+}
+
+TEST_CASE("mirror store: a start that has missed a row does not replace it") {
+  const test_support::TempDir directory;
+  const std::string path = directory / "mirror.db";
+  SystemClock clock;
+  Executor executor(1, clock);
+  MirrorStore::open(path, executor).value()->put("note", "changes", make_bytes("unsent"));
+  {
+    const auto store = MirrorStore::open(path, executor).value();
+    store->begin_loading();
+    {
+      const MirrorReadFault fault(path);
+      CHECK_FALSE(store->read("note", "changes"));
+    }
+    store->put("note", "changes", make_bytes("none"));
+    CHECK_FALSE(store->end_loading());
+    CHECK_FALSE(store->sync());
+  }
+  CHECK(**MirrorStore::open(path, executor).value()->get("note", "changes") == "unsent");
   executor.stop();
 }
 

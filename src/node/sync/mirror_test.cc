@@ -33,14 +33,19 @@ TEST_CASE("mirror: it does not start without pods that it cannot read") {
   TestFolder folder;
   TestServer server;
   server.objects = {{api::kNamespaces, {test_object("Namespace", "", "kube-system")}}, {api::kPods, {pod("web", {})}}};
+  server.objects[api::kNodes] = {test_object("Node", "", "node-1")};
   {
     Life online(folder, server);
     CHECK(eventually([&] { return online.mirror->source(api::kPods).get("default/web") != nullptr; }));
+    CHECK(eventually([&] { return online.mirror->source(api::kNodes).get("node-1") != nullptr; }));
   }
   server.be(Mood::kSilent);
   {
     TestLife failing(folder, server);
-    const MirrorReadFault fault(folder.path + "/mirror.db");
+    std::optional<MirrorReadFault> fault;  // It begins after the Nodes have been loaded.
+    failing.mirror->source(api::kNodes).add_handler([&](const api::ObjectPtr&, const api::ObjectPtr&) {
+      fault.emplace(folder.path + "/mirror.db");
+    });
     CHECK_FALSE(failing.mirror->start());
     CHECK_FALSE(failing.mirror->source(api::kPods).synced());
   }

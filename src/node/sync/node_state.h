@@ -34,7 +34,7 @@ class NodeState {
   // Returns nothing if the key is absent or its value is corrupt.
   Result<std::optional<std::string>> read(const std::string& key) const;
   // Like read(), but also returns nothing if the read fails. Use it only where that does no harm, or while the node
-  // starts, because a failed read stops the start (MirrorStore::check_reads).
+  // starts, when a failed read stops the start (MirrorStore::begin_loading).
   std::optional<std::string> get(const std::string& key) const;
   // Commits pending writes, then returns the committed entries whose key starts with `prefix`, sorted by their full
   // key. Like get(), it omits what it cannot read.
