@@ -71,14 +71,15 @@ std::vector<MountEntry> parse_mountinfo(std::string_view text) {
 
 Result<std::vector<MountEntry>> list_mounts() { return parse_mountinfo(TRY(read_file("/proc/self/mountinfo"))); }
 
-bool is_mount_point(const std::string& path) {
-  auto mounts = list_mounts();
-  if (!mounts) return false;
+Result<bool> has_mount_at(const std::string& path) {
+  const std::vector<MountEntry> mounts = TRY(list_mounts());
   const std::string real = as_in_mount_table(path);
-  for (const MountEntry& entry : *mounts)
+  for (const MountEntry& entry : mounts)
     if (entry.mount_point == real) return true;
   return false;
 }
+
+bool is_mount_point(const std::string& path) { return has_mount_at(path).value_or(false); }
 
 Status mount_at(const std::string& source, const std::string& target, const std::string& type, unsigned long flags,
                 const std::string& options) {

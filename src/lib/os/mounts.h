@@ -21,7 +21,8 @@ struct MountEntry {
 // Lines of /proc/<pid>/mountinfo; malformed ones are left out.
 std::vector<MountEntry> parse_mountinfo(std::string_view text);
 Result<std::vector<MountEntry>> list_mounts();
-bool is_mount_point(const std::string& path);
+Result<bool> has_mount_at(const std::string& path);
+bool is_mount_point(const std::string& path);  // Also false if the mount table cannot be read.
 
 Status mount_at(const std::string& source, const std::string& target, const std::string& type, unsigned long flags,
                 const std::string& options);

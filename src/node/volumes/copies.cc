@@ -326,7 +326,7 @@ Status VolumeCopies::begin_restore(const Json& holder, const std::string& volume
   const std::string unfinished = json::str(holder, {"metadata", "annotations", api::volume_data::kRestoring});
   const bool resumes = std::ranges::count(split(unfinished, ','), json::str(use->claim, {"metadata", "name"})) > 0;
   const bool is_local = use->kind == "local";
-  const RestoreStage stage = is_local ? confirmed_restore_stage(path, directory) : restore_stage_in(directory);
+  const RestoreStage stage = TRY(is_local ? confirmed_restore_stage(path, directory) : restore_stage_in(directory));
   const auto set_stage = [is_local, path, directory](RestoreStage next) {
     return is_local ? set_confirmed_restore_stage(path, directory, next) : set_restore_stage_in(directory, next);
   };

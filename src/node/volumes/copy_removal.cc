@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "lib/base/random.h"
+#include "lib/os/if_present.h"
 #include "node/common/files.h"
 #include "node/replication/set_aside.h"
 
@@ -56,7 +57,7 @@ std::string RemovalQuestions::question_for(const Json& volume, const api::replic
 
 CopyRemoval plan_copy_removal(const Json& volume, const api::replication::Record& record, const std::string& directory,
                               const api::replication::Report* own) {
-  if (exists(replication::replaced_blocks_directory(directory))) return CopyRemoval::kSetAside;
+  if (os::is_present(replication::replaced_blocks_directory(directory)).value_or(true)) return CopyRemoval::kSetAside;
   // A process of an earlier version reports nothing.
   if (own == nullptr || own->id.empty())
     return may_have_image(directory) ? CopyRemoval::kSetAside : CopyRemoval::kDelete;

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "lib/base/testing/temp_dir.h"
+#include "lib/base/testing/unreadable.h"
 #include "lib/os/files.h"
 
 namespace skerry::agent {
@@ -44,6 +45,16 @@ TEST_CASE("copy removal: a replaced copy is deleted only when its data is known 
   CHECK(plan(&never_filled) == CopyRemoval::kDelete);
   const api::replication::Report once_filled{.id = "id-b", .checkpoint = 9, .is_partial = true};
   CHECK(plan(&once_filled) == CopyRemoval::kSetAside);
+}
+
+TEST_CASE("copy removal: a copy that may have saved blocks is not deleted") {
+  const test_support::TempDir directory;
+  const std::string copy = directory / "copy";
+  REQUIRE(os::make_dirs(copy));
+  const api::replication::Report blank{.id = "id-b", .is_blank = true};
+  CHECK(plan_copy_removal(Json(), {}, copy, &blank) == CopyRemoval::kDelete);
+  const test_support::Unreadable fault(copy);
+  CHECK(plan_copy_removal(Json(), {}, copy, &blank) == CopyRemoval::kSetAside);
 }
 
 TEST_CASE("copy removal: only a prompt answer about the present record counts") {

@@ -84,7 +84,7 @@ Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   if (is_being_restored(claim) && volume_data::has_file_system_fault(claim))
     return Error(Reason::kGone, "a restore is replacing the volume of claim " + json::str(claim, {"metadata", "name"}));
-  const RestoreStage stage = restore_stage(path);
+  const RestoreStage stage = TRY(restore_stage(path));
   if (waits_for_restore(use, claim) ||
       (stage == RestoreStage::kFilling && !is_accepted(use, volume_data::kRestoreIncomplete))) {
     const WallTime since = begin_refusal(claim, path, volume_data::kRestoreIncomplete);
@@ -130,7 +130,7 @@ Result<bool> DataGuard::has_lost_its_files(const VolumeUse& use, const std::stri
 
 Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& path, const std::string& root,
                                     bool in_use) {
-  const RestoreStage stage = restore_stage(path);
+  const RestoreStage stage = TRY(restore_stage(path));
   if (stage == RestoreStage::kFilling) return false;
   const Result<os::Fd> opened = open_volume_root(root);
   if (!opened) return opened.error();

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "lib/base/testing/unreadable.h"
 #include "node/common/files.h"
 #include "node/sync/test_read_fault.h"
 #include "node/sync/test_server.h"
@@ -44,6 +45,20 @@ TEST_CASE("data guard: a note that cannot be read makes no lost volume a new one
     const MirrorReadFault fault(folder.path + "/mirror.db");
     CHECK(life.guard.check_files(use, path, path, false));  // With its files, it does not need the note.
   }
+}
+
+TEST_CASE("data guard: a restore whose marker cannot be examined has not finished") {
+  const TestFolder folder;
+  TestServer server;
+  GuardedLife life(folder, server);
+  const std::string storage = folder.path + "/storage", path = storage + "/volume";
+  VolumeUse use;
+  use.claim = test_object("PersistentVolumeClaim", "default", "data")->json();
+  REQUIRE(make_directories(storage, 0700));
+  REQUIRE(life.guard.check_restore(use, path));
+  REQUIRE(set_restore_stage(path, RestoreStage::kFilling));
+  const test_support::Unreadable fault(storage);
+  CHECK_FALSE(life.guard.check_restore(use, path));
 }
 
 }  // namespace skerry::agent::data_guard_test

@@ -12,6 +12,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "node/volumes/copy_number.h"
 
 namespace skerry::agent {
@@ -85,13 +86,13 @@ Status mark_restored(int root, DataMark if_empty) {
   return {};
 }
 
-RestoreStage restore_stage(const std::string& path) {
-  if (os::exists(filling_marker(path))) return RestoreStage::kFilling;
-  return os::exists(filled_marker(path)) ? RestoreStage::kFilled : RestoreStage::kNone;
+Result<RestoreStage> restore_stage(const std::string& path) {
+  if (TRY(os::is_present(filling_marker(path)))) return RestoreStage::kFilling;
+  return TRY(os::is_present(filled_marker(path))) ? RestoreStage::kFilled : RestoreStage::kNone;
 }
 
 Status set_restore_stage(const std::string& path, RestoreStage stage) {
-  if (stage == restore_stage(path)) return {};
+  if (stage == TRY(restore_stage(path))) return {};
   if (stage == RestoreStage::kFilled) {
     TRY(os::rename_file(filling_marker(path), filled_marker(path)));
   } else if (stage == RestoreStage::kFilling) {

@@ -30,7 +30,7 @@ Status mark_restored(int root, DataMark if_empty);
 // The progress of `skerry backup restore`, as a file beside the volume at `path`. While there is one, the volume has
 // nothing in it that a pod wrote.
 enum class RestoreStage { kNone, kFilling, kFilled };
-RestoreStage restore_stage(const std::string& path);
+Result<RestoreStage> restore_stage(const std::string& path);
 Status set_restore_stage(const std::string& path, RestoreStage stage);  // Atomic, and durable on return.
 
 }  // namespace skerry::agent

@@ -19,6 +19,7 @@
 #include "lib/base/thread.h"
 #include "lib/os/if_present.h"
 #include "lib/os/loop_device.h"
+#include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/volumes/mounting.h"
@@ -167,7 +168,7 @@ bool grows_offline(const std::string& file, int64_t bytes) {
 }
 
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
-  if (is_mount_point(use.directory)) return {};
+  if (TRY(os::has_mount_at(use.directory))) return {};
   const DiskHead head = TRY(read_disk_head(file));
   if (use.kind == kSynchronousKind && head.has_idle_orphan_file && !head.ext4_damaged &&
       !TRY(os::find_loop_device(file)))

@@ -37,28 +37,31 @@ Status fill_from_snapshot(const VolumeUse& use, const std::string& root) {
   return filled ? Status() : internal_error("cannot fill it from its snapshot: " + filled.error().message);
 }
 
-RestoreStage restore_stage_in(const std::string& root) {
+Result<RestoreStage> restore_stage_in(const std::string& root) {
   char value = 0;
-  if (::getxattr(root.c_str(), kRestoreAttribute, &value, 1) != 1) return RestoreStage::kNone;
+  const ssize_t size = ::getxattr(root.c_str(), kRestoreAttribute, &value, 1);
+  if (size < 0 && errno != ENODATA && errno != ENOTSUP && errno != ENOENT && errno != ERANGE)
+    return errno_error("read the attributes of " + root, errno);
+  if (size != 1) return RestoreStage::kNone;
   return value == kStageFilled ? RestoreStage::kFilled : RestoreStage::kFilling;
 }
 
 Status set_restore_stage_in(const std::string& root, RestoreStage stage) {
-  if (stage == restore_stage_in(root)) return {};
+  if (stage == TRY(restore_stage_in(root))) return {};
   const char value = stage == RestoreStage::kFilled ? kStageFilled : kStageFilling;
   const int done = stage == RestoreStage::kNone ? ::removexattr(root.c_str(), kRestoreAttribute)
                                                 : ::setxattr(root.c_str(), kRestoreAttribute, &value, 1, 0);
   return done == 0 ? os::sync_directory(root) : errno_error("mark the volume", errno);
 }
 
-RestoreStage confirmed_restore_stage(const std::string& path, const std::string& root) {
+Result<RestoreStage> confirmed_restore_stage(const std::string& path, const std::string& root) {
   const Result<os::Fd> directory = open_volume_root(root);
   const DataMark mark = directory ? data_mark(directory->get()) : DataMark::kNone;
   // Earlier releases did not record the stage in the volume.
   const bool never_had_files = mark == DataMark::kNew || mark == DataMark::kAccepted;
-  return never_had_files || mark == DataMark::kUnsupported || restore_stage_in(root) != RestoreStage::kNone
-             ? restore_stage(path)
-             : RestoreStage::kNone;
+  if (never_had_files || mark == DataMark::kUnsupported || TRY(restore_stage_in(root)) != RestoreStage::kNone)
+    return restore_stage(path);
+  return RestoreStage::kNone;
 }
 
 Status set_confirmed_restore_stage(const std::string& path, const std::string& root, RestoreStage stage) {
@@ -72,7 +75,7 @@ bool waits_for_restore(const VolumeUse& use, const Json& claim) {
 
 Status check_restore_finished(const VolumeUse& use) {
   if (is_for_restore(use)) return {};
-  if (waits_for_restore(use, use.claim) || restore_stage_in(use.directory) == RestoreStage::kFilling)
+  if (waits_for_restore(use, use.claim) || TRY(restore_stage_in(use.directory)) == RestoreStage::kFilling)
     return Error(Reason::kGone,
                  "claim " + json::str(use.claim, {"metadata", "name"}) +
                      ": its restore has not finished. If `skerry backup restore` has exited, run it again");

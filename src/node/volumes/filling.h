@@ -14,11 +14,11 @@ namespace skerry::agent {
 Status fill_from_snapshot(const VolumeUse& use, const std::string& root);
 
 // A synchronous volume has its restore stage in an extended attribute of its root, which is replicated with the data.
-RestoreStage restore_stage_in(const std::string& root);
+Result<RestoreStage> restore_stage_in(const std::string& root);
 Status set_restore_stage_in(const std::string& root, RestoreStage stage);  // Durable on return.
 // The stage of a local-path volume, if the files in `root` are those of that restore. Data that was put back at `path`
 // since then has the stage kNone.
-RestoreStage confirmed_restore_stage(const std::string& path, const std::string& root);
+Result<RestoreStage> confirmed_restore_stage(const std::string& path, const std::string& root);
 Status set_confirmed_restore_stage(const std::string& path, const std::string& root, RestoreStage stage);
 // Whether a restore has marked the claim, and the pod is not the one that saves its present data.
 bool waits_for_restore(const VolumeUse& use, const Json& claim);

@@ -12,6 +12,7 @@
 #include "lib/base/disk_info.h"
 #include "lib/base/shutdown.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/loop_device.h"
 
 namespace skerry::agent {
@@ -70,7 +71,7 @@ Status write_image_copy(const std::string& from, const std::string& stored, cons
 }  // namespace
 
 Status copy_image(const std::string& from, const std::string& stored, const std::string& to) {
-  if (os::exists(to)) return {};
+  if (TRY(os::is_present(to))) return {};
   const std::string directory = to.substr(0, to.rfind('/')), unfinished = to + ".new";
   TRY(os::make_dirs(directory, 0700));
   if (Status written = write_image_copy(from, stored, unfinished); !written) {

@@ -13,6 +13,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/loop_device.h"
+#include "lib/os/mounts.h"
 #include "lib/os/project_quota.h"
 #include "lib/os/sysinfo.h"
 #include "node/common/files.h"
@@ -180,9 +181,9 @@ Status LocalVolumes::recover_disk_file(const std::string& path, const VolumeUse&
 
 Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, const VolumeUse& use) {
   if (is_disk_file_unfinished(disk_file_of(path))) TRY(unmount(use.directory));
-  if (is_mount_point(use.directory) && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
+  if (TRY(os::has_mount_at(use.directory)) && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
   TRY(recover_disk_file(path, use));
-  const bool mounted = is_mount_point(use.directory);
+  const bool mounted = TRY(os::has_mount_at(use.directory));
   bool has_it = false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
   const std::string fault = mounted ? disk_file_fault(path, use) : "";

@@ -19,7 +19,8 @@ bool has_data_at_rest(const std::string& path, const std::string& note) {
   if (::stat((path + ".img").c_str(), &file) == 0) return file.st_size > 0;
   const Result<os::Fd> root = open_volume_root(path);
   if (!root) return false;
-  return !is_empty_volume(root->get()).value_or(true) || restore_stage(path) != RestoreStage::kNone ||
+  return !is_empty_volume(root->get()).value_or(true) ||
+         restore_stage(path).value_or(RestoreStage::kFilling) != RestoreStage::kNone ||
          !has_lost_files(empty_volume_at_rest(data_mark(root->get()), note));
 }
 

@@ -8,6 +8,8 @@
 #include "kube/api/volume_data.h"
 #include "kube/api/volume_recovery.h"
 #include "lib/base/shutdown.h"
+#include "lib/os/if_present.h"
+#include "lib/os/mounts.h"
 #include "node/common/files.h"
 #include "node/volumes/directories.h"
 #include "node/volumes/disk_file.h"
@@ -56,7 +58,7 @@ MountGuard::MountGuard(const AgentOptions& options, Mirror& mirror, client::Even
       conditions_(uplink, uplink_work) {}
 
 Status MountGuard::mount(const std::string& file, int64_t bytes, const VolumeUse& use) {
-  if (is_mount_point(use.directory)) return {};
+  if (TRY(os::has_mount_at(use.directory))) return {};
   if (const std::string copy = copy_path(use, "resize-" + std::to_string(bytes)); exists(copy))
     events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "ResizeInterrupted",
                    "Node " + node_name_ + " has a copy of the volume from before an interrupted resize in " + copy);
@@ -97,7 +99,7 @@ Status MountGuard::grow_and_mount(const std::string& file, int64_t bytes, const 
   const client::ObjectReference claim = event_subject("PersistentVolumeClaim", use.claim);
   if (json::str(current_claim(use), {"metadata", "annotations", volume_data::kRepair}) == request + kWithoutCopy)
     return mount_disk_file(file, bytes, use);
-  const bool was_interrupted = exists(copy);
+  const bool was_interrupted = TRY(os::is_present(copy));
   if (const Status copied = save_copy(file, use, copy); !copied) {
     events_.record(claim, "Warning", "FileSystemResizeFailed",
                    "Node " + node_name_ + " cannot copy the volume before it runs resize2fs: " +

@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "lib/base/strings.h"
+#include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 
@@ -42,6 +43,24 @@ struct XfsGrowth {
 };
 constexpr unsigned long kGrowExt4 = _IOW('f', 16, uint64_t), kGrowXfs = _IOW('X', 110, XfsGrowth);
 
+// blkid also reports nothing if a read fails or a superblock is corrupt. wipefs erases these signatures.
+Status check_no_signature(const std::string& device, std::string_view head) {
+  struct Signature {
+    const char* name;
+    size_t offset;
+    std::string_view magic;
+  };
+  constexpr Signature kSignatures[] = {{"ext4", 1080, "\x53\xef"},   {"XFS", 0, "XFSB"},
+                                       {"Btrfs", 65600, "_BHRfS_M"}, {"F2FS", 1024, "\x10\x20\xf5\xf2"},
+                                       {"LUKS", 0, "LUKS\xba\xbe"},  {"LVM", 512, "LABELONE"},
+                                       {"GPT", 512, "EFI PART"},     {"FAT, NTFS or MBR", 510, "\x55\xaa"}};
+  for (const Signature& signature : kSignatures)
+    if (head.substr(signature.offset).starts_with(signature.magic))
+      return internal_error("will not format " + device +
+                            ": blkid recognizes no file system, but it has the signature of " + signature.name);
+  return {};
+}
+
 // The type of its file system; empty: it has nothing on it.
 Result<std::string> content_of_device(const std::string& device) {
   constexpr int kNothingFound = 2;  // which blkid also says of a device that it cannot read
@@ -50,13 +69,16 @@ Result<std::string> content_of_device(const std::string& device) {
   if (!fd || ::read(fd.get(), head.data(), head.size()) != std::ssize(head))
     return internal_error(device + " cannot be read");
   const os::CommandResult seen = TRY(os::ask_tool({"blkid", "-p", "-o", "export", device}));
-  if (seen.exit_code == kNothingFound && seen.output.empty()) return std::string();
-  if (seen.exit_code != 0) return os::tool_error("blkid", seen);
+  const bool has_found_nothing = seen.exit_code == kNothingFound && seen.output.empty();
+  if (seen.exit_code != 0 && !has_found_nothing) return os::tool_error("blkid", seen);
   for (std::string_view line : split(seen.output, '\n'))
     if (line.starts_with("TYPE=")) return std::string(line.substr(5));
   const auto says = [&](const char* what) { return seen.output.find(what) != std::string::npos; };
-  if (says("\nPART_ENTRY_") && !says("\nPTTYPE=")) return std::string();  // an empty partition
-  return Error(Reason::kInvalid, device + " has no file system, but is not empty: probably it has partitions");
+  const bool is_empty_partition = says("\nPART_ENTRY_") && !says("\nPTTYPE=");
+  if (!has_found_nothing && !is_empty_partition)
+    return Error(Reason::kInvalid, device + " has no file system, but is not empty: probably it has partitions");
+  TRY(check_no_signature(device, head));
+  return std::string();
 }
 
 }  // namespace
@@ -85,7 +107,7 @@ Result<ReadyVolume> use_directory(const std::string& path, const VolumeUse& use)
 
 Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use) {
   if (use.block) return ReadyVolume{device, false};
-  if (is_mount_point(use.directory)) return ReadyVolume{use.directory, true};
+  if (TRY(os::has_mount_at(use.directory))) return ReadyVolume{use.directory, true};
   const std::string asked = json::str(use.source, "fsType");
   if (!asked.empty() && !is_dns_label(asked))
     return Error(Reason::kInvalid, in_quotes(asked) + " is not a valid fsType");

@@ -163,7 +163,7 @@ Result<VolumeCopies::SnapshotOrder> VolumeSnapshots::order_for(const Json& reque
   if (order.image.empty() && (local_path.empty() || !os::is_directory(local_path)))
     return Error(Reason::kNotFound, "the volume's data is not on the node: is its disk mounted?");
   if (order.image.empty()) order.path = local_path;
-  if ((local_path.empty() ? restore_stage_in(order.path) : restore_stage(local_path)) == RestoreStage::kFilling)
+  if (TRY(local_path.empty() ? restore_stage_in(order.path) : restore_stage(local_path)) == RestoreStage::kFilling)
     return Error(Reason::kConflict, "the volume's restore has not finished");
   if (order.path.empty() && TRY(os::find_loop_device(order.image)))
     return Error(Reason::kConflict, "the volume is being mounted or unmounted");

@@ -88,6 +88,18 @@ TEST_CASE("volumes: a pod gets no volume that is another claim's, and no ephemer
   CHECK(!use(by_claim));
 }
 
+TEST_CASE("volumes: a device whose superblock blkid rejects is not formatted") {
+  TestFolder folder;
+  const std::string device = folder.path + "/device", content = "XFSB" + std::string(4 << 20, '\0');
+  REQUIRE(write_file_atomic(device, content, 0600));
+  VolumeUse use;
+  use.directory = folder.path + "/mounted";
+  const Result<ReadyVolume> refused = use_device(device, use);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.ends_with("it has the signature of XFS"));
+  CHECK((os::read_file(device, 8 << 20).value() == content));
+}
+
 TEST_CASE("volumes: fsGroup follows no link, and OnRootMismatch trusts the root") {
   TestFolder folder;
   const std::string root = folder.path + "/v", inside = root + "/d/f", outside = folder.path + "/f";

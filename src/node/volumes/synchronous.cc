@@ -15,6 +15,7 @@
 #include "kube/api/volume_recovery.h"
 #include "lib/base/strings.h"
 #include "lib/os/loop_device.h"
+#include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/volumes/disk_file.h"
@@ -45,7 +46,7 @@ bool refresh_device_file(const VolumeUse& use) {
 
 // Whether the use's directory has the file system of the file that the process serves now.
 Result<bool> is_mounted_from_device(const VolumeUse& use) {
-  if (!is_mount_point(use.directory) || !refresh_device_file(use)) return false;
+  if (!TRY(os::has_mount_at(use.directory)) || !refresh_device_file(use)) return false;
   const auto loop = TRY(os::find_loop_device(device_file_of(use)));
   struct stat directory {};
   struct stat device {};
@@ -112,7 +113,7 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   TRY(parts_.fencing.check_superseded(use));
   TRY(detach_if_faulty(use));
   const bool is_live = TRY(is_mounted_from_device(use));
-  const bool is_dead = !is_live && is_mount_point(use.directory);
+  const bool is_dead = !is_live && TRY(os::has_mount_at(use.directory));
   if (is_dead) {
     parts_.fencing.kill_pods(use);
     shut_down_file_system(use.directory);

@@ -144,7 +144,8 @@ void Inventory::look_at_volumes() {
   for (auto& part : now_.items()) {
     if (!part.key().starts_with(kVolumeKey)) continue;
     const std::string path = part.key().substr(kVolumeKey.size());
-    const bool is_filling = agent::restore_stage(path) == agent::RestoreStage::kFilling;
+    const bool is_filling =
+        agent::restore_stage(path).value_or(agent::RestoreStage::kNone) == agent::RestoreStage::kFilling;
     auto& [of_disk, of_files, number] = resting_[path];
     if (of_disk.empty() || of_disk != resting_stamp(path)) {
       auto root = open_volume(path, parts_.volumes.mount_directory);

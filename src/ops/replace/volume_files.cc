@@ -68,7 +68,7 @@ Result<os::Fd> open_volume_files(const std::string& path, const std::string& scr
 }  // namespace
 
 Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) {
-  if (agent::restore_stage(path) == agent::RestoreStage::kFilling)
+  if (TRY(agent::restore_stage(path)) == agent::RestoreStage::kFilling)
     return Error(Reason::kNotFound, "its restore has not finished");
   os::Fd root = TRY(open_volume_files(path, scratch));
   const agent::DataMark mark = agent::data_mark(root.get());
