@@ -15,6 +15,7 @@
 #include "kube/auth/rotation.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
 #include "store/store/restore_steps.h"
@@ -88,7 +89,7 @@ Status stage_rollback(const Layout& layout, const std::string& saved, const std:
   TRY(os::remove_tree(aside));
   TRY(copy_data_files(layout.data_dir, aside));
   TRY(copy_data_files(saved, layout.data_dir, kRollbackSuffix));
-  if (os::exists(saved + "/state.db")) {
+  if (TRY(os::is_present(saved + "/state.db"))) {
     const std::string draft = state_file(layout) + kRollbackSuffix;
     TRY(copy_data_file(saved + "/state.db", draft));
     TRY(store::prepare_restore(draft, state_file(layout)));
@@ -120,14 +121,14 @@ Status roll_back_store(const std::string& path) {
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to) {
   TRY(os::make_dirs(to, 0700));
   TRY(copy_data_files(layout.data_dir, to));
-  if (os::exists(state_file(layout)) && store_kind(cluster_options(options), layout) == StoreKind::kSqlite)
+  if (TRY(os::is_present(state_file(layout))) && store_kind(cluster_options(options), layout) == StoreKind::kSqlite)
     TRY(store::save_snapshot(state_file(layout), to + "/state.db", {}));
   return sync_data(layout);
 }
 
 upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved) {
   using enum upgrade::ServerData;
-  if (!os::exists(saved + "/state.db")) return kNotSaved;
+  if (!os::is_present(saved + "/state.db").value_or(true)) return kNotSaved;
   const auto store = store::check_snapshot(state_file(layout));
   // A start without a store creates an empty one, and a new mark with it.
   const int64_t least = std::max(store::RevisionMark::read(state_file(layout)),
@@ -150,7 +151,7 @@ Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved
   }
   if (damaged.empty()) return false;
   for (const std::string& file : damaged) {
-    if (os::exists(root + file)) TRY(copy_data_file(root + file, aside + "/" + file));
+    if (TRY(os::is_present(root + file))) TRY(copy_data_file(root + file, aside + "/" + file));
     TRY(copy_data_file(saved + "/" + file, root + file + kRollbackSuffix));
   }
   TRY(sync_data(layout));
@@ -160,7 +161,7 @@ Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved
 }
 
 Status prepare_data_rollback(const Layout& layout, const std::string& saved, const std::string& aside) {
-  if (os::exists(rollback_marker(saved))) return {};
+  if (TRY(os::is_present(rollback_marker(saved)))) return {};
   Status staged = stage_rollback(layout, saved, aside);
   // The marker may be in place although writing it has failed. All that it vouches for is on the disk then.
   if (staged || os::exists(rollback_marker(saved))) return {};
@@ -182,7 +183,7 @@ Status finish_data_rollback(const Layout& layout, const std::string& saved) {
         !renamed && !renamed.error().is(Reason::kNotFound))
       return renamed;
   }
-  if (os::exists(saved + "/state.db")) {
+  if (TRY(os::is_present(saved + "/state.db"))) {
     TRY(note_lost_writes(layout));
     TRY(note_restored_hub(layout, "the copy from before an upgrade"));
     TRY(roll_back_store(state_file(layout)));

@@ -3,6 +3,7 @@
 #include "lib/base/log.h"
 #include "lib/base/version_skew.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "ops/upgrade/os_record.h"
 #include "ops/upgrade/os_status.h"
 #include "ops/upgrade/record.h"
@@ -33,7 +34,7 @@ Status save_os_data(const OsHost& host, const OsRecord& update, WallTime now) {
 Status begin_os_data_rollback(const OsHost& host, const Json& note, WallTime now) {
   const Machine& machine = host.machine;
   const std::string fallback = os_fallback_message(json::str(note, "osVersion"));
-  if (os::exists(saved_os_data(host))) {
+  if (TRY(os::is_present(saved_os_data(host)))) {
     // After a boot, a server may fail to start for many reasons that older data does not cure.
     if (machine.examine_data(saved_os_data(host)) != ServerData::kUnusable) {
       TRY(machine.restore_keys(saved_os_data(host), machine.aside_dir()));
@@ -66,7 +67,7 @@ bool is_first_start_of_update(const OsHost& host, const OsRecord& update) {
 Status guard_data_in_os_update(const OsHost& host, WallTime now) {
   const Machine& machine = host.machine;
   const OsRecord update = read_os_record(host.directory());
-  const Json note = json::parse_json(os::read_file(saved_os_note(host), 4096).value_or("")).value_or(Json());
+  const Json note = json::parse_json(TRY(os::read_if_present(saved_os_note(host)))).value_or(Json());
   const bool is_saved = note.is_object();
   if (is_saved ? json::str(note, "for") != machine.build : !is_first_start_of_update(host, update)) return {};
   const os::Fd lock = TRY(lock_upgrades(machine.dir));

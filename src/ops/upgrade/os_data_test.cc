@@ -47,6 +47,14 @@ TEST_CASE("os data: the old Skerry finds the copy after a fallback") {
     CHECK(read_record(dir.path()).value().message == os_fallback_message("2"));
     CHECK(os::exists(dir / "saved"));
   }
+  SUBCASE("although the new one could not read its note at a second start") {
+    OsHost updated = host;
+    updated.machine.build = "1.1.0 new";
+    REQUIRE(os::write_file_atomic(dir / "os/saved/state.db", "before the update"));
+    const test_support::Unreadable fault(dir / "os/saved.json");
+    CHECK_FALSE(guard_data_in_os_update(updated, booted));
+    CHECK(os::exists(dir / "os/saved/state.db"));
+  }
   SUBCASE("and keeps one that is too old to be restored") {
     CHECK(!guard_data_in_os_update(host, booted + std::chrono::hours(3)));
     CHECK(!read_record(dir.path()));

@@ -11,6 +11,7 @@
 
 #include "lib/base/checksum.h"
 #include "lib/base/disk_info.h"
+#include "lib/os/if_present.h"
 #include "lib/os/set_aside.h"
 #include "store/store/files.h"
 #include "store/store/restore_steps.h"
@@ -96,7 +97,7 @@ bool is_same_inode(const std::string& a, const std::string& b) {
 
 // Links the store as `old` and moves its write-ahead log there, which SQLite would otherwise apply to the next store.
 Status keep_as_old(const std::string& path, const std::string& old) {
-  const bool has_store = ::access(path.c_str(), F_OK) == 0;
+  const bool has_store = TRY(os::is_present(path));
   if (has_store && !is_same_inode(path, old)) {
     TRY(os::free_old_name(path));
     for (const char* suffix : {"-wal", "-shm", "-journal", ""}) TRY(unlink_if_present(old + suffix));
@@ -109,8 +110,8 @@ Status keep_as_old(const std::string& path, const std::string& old) {
     }
   }
   // If the log was moved already, the one that is here was created by a reader and is empty.
-  if (::access((old + "-wal").c_str(), F_OK) != 0 &&
-      std::rename((path + "-wal").c_str(), (old + "-wal").c_str()) != 0 && errno != ENOENT)
+  if (!TRY(os::is_present(old + "-wal")) && std::rename((path + "-wal").c_str(), (old + "-wal").c_str()) != 0 &&
+      errno != ENOENT)
     return errno_error("rename " + path + "-wal", errno);
   for (const char* suffix : {"-wal", "-shm", "-journal"}) TRY(unlink_if_present(path + suffix));
   return sync_folder_of(path);
