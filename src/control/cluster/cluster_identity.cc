@@ -4,6 +4,7 @@
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/store/plain_copy.h"
 
 namespace skerry::app {
@@ -14,9 +15,9 @@ std::string identity_file(const std::string& tls_dir) { return tls_dir + "/clust
 Status check_identity(const IdentityParts& parts) {
   if (parts.store.empty()) {
     // The file is written last: without it, a first start may have ended between the certificates and the first object.
-    if (!parts.read_error.empty())
+    if (!parts.read)
       return Error(Reason::kGone, "the store is empty, but this server has had a cluster: its objects were lost (" +
-                                      parts.read_error + ")");
+                                      parts.read.error().message + ")");
     if (parts.certificates.empty()) return {};
     return Error(Reason::kGone, "the store is empty, but this server has the certificates of cluster " +
                                     parts.certificates + ": its objects were lost");
@@ -36,11 +37,13 @@ Status check_identity(const IdentityParts& parts) {
 IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
   IdentityParts parts;
   parts.store = std::move(in_store);
-  parts.has_certificates = os::exists(tls_dir + "/server-ca.crt");
+  const Result<bool> has_certificates = os::is_present(tls_dir + "/server-ca.crt");
+  parts.has_certificates = has_certificates.value_or(true);
+  if (!has_certificates) parts.read = has_certificates.error();
   for (const char* name : kEssentialKeys)
     if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
   if (const auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
-  else if (!text.error().is(Reason::kNotFound)) parts.read_error = text.error().message;
+  else if (!text.error().is(Reason::kNotFound)) parts.read = text.error();
   return parts;
 }
 

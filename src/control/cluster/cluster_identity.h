@@ -18,7 +18,7 @@ struct IdentityParts {
   bool has_certificates = false;  // older versions have written no file
   std::string store;              // "" if it is empty
   std::string missing_key{};      // the first of kEssentialKeys that is missing
-  std::string read_error{};       // why the file cannot be read, if it exists
+  Status read{};                  // An error if the file or the certificates may exist, but cannot be read.
 };
 // Pure: Gone, saying what is missing, unless the parts are of one cluster or all are new.
 Status check_identity(const IdentityParts& parts);

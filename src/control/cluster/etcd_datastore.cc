@@ -132,19 +132,16 @@ Status join_by_keys_record(const DatastoreParts& parts, const std::string& recor
   return keep_shared_files(parts.layout, shared);
 }
 
-// They may have been changed while this server was away.
+// They may have been changed while this server was away. If it missed that, it would write its own over them in etcd.
 Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& record) {
-  // Without the newer keys, this server would later write its own over them in etcd.
-  const Result<Json> read = own_keys(parts.options, parts.layout);
-  if (!read && read.error().is(Reason::kInternalError)) return read.error();
-  const Json own = read.value_or(Json());
-  if (record.starts_with(auth::sha256_hex(json::dump(own)))) return {};
-  const std::string secret(trim(json::str(own, {"files", "server-token"})));
+  if (record.starts_with(auth::sha256_hex(json::dump(own_keys(parts.options, parts.layout).value_or(Json())))))
+    return {};
+  const std::string file = encryption_file(parts.layout), old = TRY(read_replaceable_secret(file));
+  const std::string secret(trim(TRY(read_replaceable_secret(server_token_file(parts.layout)))));
   const std::string keys = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
-  if (keys.empty() || keys == json::str(own, {"files", kSecretsKeysName})) return {};
+  if (keys.empty() || keys == old) return {};
   LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
-  const std::string file = encryption_file(parts.layout);
-  if (const auto old = os::read_file(file)) TRY(os::write_file_atomic(file + "-old", *old, 0600));
+  if (!old.empty()) TRY(os::write_file_atomic(file + "-old", old, 0600));
   return os::write_file_atomic(file, keys, 0600);
 }
 

@@ -16,11 +16,13 @@ namespace skerry::app {
 namespace {
 
 Result<bool> has_keys_of_snapshot(const Layout& layout, const std::string& draft, const Files& attached) {
-  const IdentityParts here = read_identity(layout.server_dir() + "/tls", "");
+  const std::string tls = layout.server_dir() + "/tls";
+  const IdentityParts here = read_identity(tls, "");
   if (!here.has_certificates) return false;
-  if (!here.read_error.empty())
+  if (!here.read && here.read.error().is(Reason::kServiceUnavailable)) return here.read.error();  // It is locked.
+  if (!here.read)
     return internal_error("cannot tell whether this server's keys belong to the snapshot's cluster: " +
-                          here.read_error + ". To replace them with the snapshot's keys, delete that file");
+                          here.read.error().message + ". To replace them with the snapshot's keys, rename " + tls);
   if (const std::string named(trim(attached_text(attached, backup::kIdentityFile))); !named.empty())
     return here.certificates == named;
   // Earlier versions attached no identity until the server had written its file.
@@ -55,6 +57,7 @@ crypt::Keyring with_keys_of(const crypt::Keyring& own, const crypt::Keyring& oth
 // Empty if the file is missing or damaged. Later snapshots may need the keys in one that is only unreadable.
 Result<std::string> own_encryption_keys(const Layout& layout) {
   const Result<std::string> text = os::read_checked(encryption_file(layout), 1 << 20);
+  if (!text && text.error().is(Reason::kServiceUnavailable)) return text;  // It is locked.
   if (text || !text.error().is(Reason::kInternalError)) return text.value_or("");
   return internal_error(text.error().message + ". To use only the snapshot's encryption keys, delete that file");
 }

@@ -6,6 +6,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 
 namespace skerry::app {
 namespace {
@@ -37,13 +38,19 @@ Result<ServerTokens> choose_tokens(const std::string& token, const std::string& 
   return kept;
 }
 
+Result<std::string> read_replaceable_secret(const std::string& path) {
+  const Result<std::string> text = auth::read_secret_file(path);
+  if (!text && (text.error().is(Reason::kNotFound) || text.error().is(Reason::kGone))) return "";
+  return text;
+}
+
 Result<ServerTokens> load_tokens(const ClusterOptions& options, const Layout& layout, bool several, Random& random) {
   ServerTokens kept;
-  kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
-  kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
+  kept.nodes = trim(TRY(read_replaceable_secret(layout.token_file())));
+  kept.servers = trim(TRY(read_replaceable_secret(server_token_file(layout))));
   // A token that nodes and servers share is replaced in two files. The marker lets the next start write the second.
   const std::string marker = layout.server_dir() + "/token-changing";
-  if (os::exists(marker)) kept.nodes = kept.servers;
+  if (TRY(os::is_present(marker))) kept.nodes = kept.servers;
   const std::string token = TRY(given_secret(options.token)), agent = TRY(given_secret(options.agent_token));
   const bool joins = !options.server.empty();
   const bool is_new = kept.nodes.empty() && (kept.servers.empty() || kept.servers == token);

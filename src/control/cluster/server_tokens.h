@@ -15,6 +15,9 @@ namespace skerry::app {
 
 inline std::string server_token_file(const Layout& layout) { return layout.server_dir() + "/server-token"; }
 
+// Empty if the file is missing or damaged. Any other failure is an error, so that the file is not replaced.
+Result<std::string> read_replaceable_secret(const std::string& path);
+
 // Secrets alone; empty: none.
 struct ServerTokens {
   std::string nodes, servers;

@@ -62,14 +62,18 @@ server.start()
 check(server.call("GET", "/api", token=account)[0] == 200, "tokens of service accounts are accepted")
 server.stop()
 
-for name in ("encryption-config.json", "tls/cluster-id"):
-    with unreadable(state / name):
-        refused = restore(first)
-        check(refused.returncode != 0 and name in refused.stderr and "delete that file" in refused.stderr, f"a restore stops at an unreadable {name}")
-        check((state / name).is_symlink() and (state / "tls/server-ca.crt").read_text() == rotated_ca, "and replaces no key")
-        (state / name).unlink()
-        check(restore(second).returncode == 0 and (state / name).is_file(), "without that file, it takes the snapshot's")
-    (state / f"{name}.readable").unlink()
+encryption_keys = state / "encryption-config.json"
+with unreadable(encryption_keys):
+    check("delete that file" in restore(first).stderr and encryption_keys.is_symlink(), "a restore does not replace unreadable encryption keys")
+    encryption_keys.unlink()
+    check(restore(second).returncode == 0 and encryption_keys.is_file(), "without that file, it takes the snapshot's")
+with unreadable(state / "tls"):
+    check(f"rename {state}/tls" in restore(second).stderr, "it stops at an unreadable directory of certificates")
+with unreadable(state / "tls/cluster-id"):
+    check(f"rename {state}/tls" in restore(second).stderr, "and at an unreadable cluster ID")
+check((state / "tls/server-ca.crt").read_text() == rotated_ca, "the newer CA stays")
+(state / "tls").rename(state / "tls-unreadable")
+check(restore(second).returncode == 0 and (state / "tls/server-ca.crt").read_text() != rotated_ca, "after the rename, it takes the snapshot's keys")
 
 shutil.rmtree(state)
 check(restore(first).returncode == 0 and restore(second).returncode == 0, "a snapshot is restored over an older one")
