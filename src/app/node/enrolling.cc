@@ -174,10 +174,15 @@ Status enroll_machine(const Invocation& invocation, const Options& own, bool has
       return Error(Reason::kConflict,
                    "enroll: only a blank machine can enroll, and " + layout.data_dir + " already belongs to a cluster");
   SystemRandom random;
-  const auto key = TRY(enrollment::load_machine_key(node_settings::SettingsStore(layout.data_dir).directory(),
-                                                    enrollment::read_hardware(), settings.tpm, random));
+  const auto key = enrollment::load_machine_key(node_settings::SettingsStore(layout.data_dir).directory(),
+                                                enrollment::read_hardware(), settings.tpm, random);
+  if (!key && !has_assignment) return key.error();
+  if (!key) {
+    LOG_WARN("enroll", "continuing with the stored assignment: " << key.error().message);
+    return {};
+  }
   os::block_signals();
-  os::wait_interruptibly([&] { Enrollment(invocation, own, layout, settings, key).run(has_assignment); });
+  os::wait_interruptibly([&] { Enrollment(invocation, own, layout, settings, *key).run(has_assignment); });
   os::notify_service_manager("STATUS=");
   return {};
 }

@@ -73,12 +73,12 @@ Result<std::string> with_retries(decltype(identity::seal_to_tpm)* command, const
 }
 
 // Empty if the TPM has gone, or is not the one that sealed it.
-Result<std::string> unseal_machine_key(const std::string& tpm, std::string_view sealed) {
+Result<std::string> unseal_machine_key(const std::string& path, const std::string& tpm, std::string_view sealed) {
   if (tpm.empty()) return "";
   const Result<std::string> secret = with_retries(identity::unseal_from_tpm, tpm, sealed);
   if (secret || secret.error().is(Reason::kInvalid)) return secret.value_or("");
   return internal_error("enroll: cannot unseal this machine's key: " + secret.error().message +
-                        ". To enroll with a new key and without the TPM, set tpm: off");
+                        ". To enroll with a new key, delete " + path);
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ Result<MachineKey> load_machine_key(const std::string& directory, const Facts& h
   const bool has_same_interfaces =
       macs.empty() || hardware.macs.empty() || std::ranges::find_first_of(macs, hardware.macs) != macs.end();
   const bool is_same_machine = json::str(stored, "serial") == hardware.serial && has_same_interfaces;
-  if (is_same_machine && key.is_sealed) key.secret = TRY(unseal_machine_key(tpm, key.secret));
+  if (is_same_machine && key.is_sealed) key.secret = TRY(unseal_machine_key(path, tpm, key.secret));
   const bool is_valid = is_same_machine && key.secret.size() == crypt::kX25519KeyBytes;
   if (is_valid && key.is_sealed) return key;
   const std::string secret = random.bytes(crypt::kX25519KeyBytes);

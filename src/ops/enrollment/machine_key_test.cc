@@ -28,12 +28,11 @@ TEST_CASE("machine key: a TPM that does not answer does not cost the machine its
   REQUIRE(os::write_file_atomic(directory / "key.json", stored));
   const auto failed = load_machine_key(directory.path(), {.serial = "1"}, "/dev/null", random);
   REQUIRE_FALSE(failed);
-  CHECK(failed.error().message.ends_with("set tpm: off"));
+  CHECK(failed.error().message.ends_with("delete " + directory / "key.json"));
   CHECK(os::read_file(directory / "key.json").value() == stored);
 
-  const MachineKey without_tpm = load_machine_key(directory.path(), {.serial = "1"}, "", random).value();
-  CHECK_FALSE(without_tpm.is_sealed);
-  CHECK(without_tpm.secret.size() == 32);
+  REQUIRE(os::remove_file(directory / "key.json"));
+  CHECK(load_machine_key(directory.path(), {.serial = "1"}, "/dev/null", random).value().secret.size() == 32);
 }
 
 }  // namespace
