@@ -146,7 +146,8 @@ Sizes scale_in_proportion(const DeploymentFacts& d, const std::vector<ReplicaSet
     largest = std::max<int64_t>(0, largest + to_add - added);
   }
   // Otherwise a maxSurge that was meant as "no limit" would become a number of pods.
-  for (size_t i : order) sizes[i] = std::min(sizes[i], std::max(d.replicas, active[i].replicas));
+  if (d.surge > d.replicas)
+    for (size_t i : order) sizes[i] = std::min(sizes[i], std::max(d.replicas, active[i].replicas));
   return sizes;
 }
 
