@@ -43,7 +43,7 @@ struct XfsGrowth {
 };
 constexpr unsigned long kGrowExt4 = _IOW('f', 16, uint64_t), kGrowXfs = _IOW('X', 110, XfsGrowth);
 
-// blkid also reports nothing if a read fails or a superblock is corrupt. wipefs erases these signatures.
+// blkid also reports nothing if a read fails or a superblock is corrupt. These are the bytes that wipefs erases.
 Status check_no_signature(const std::string& device, std::string_view head) {
   struct Signature {
     const char* name;
@@ -52,12 +52,13 @@ Status check_no_signature(const std::string& device, std::string_view head) {
   };
   constexpr Signature kSignatures[] = {{"ext4", 1080, "\x53\xef"},   {"XFS", 0, "XFSB"},
                                        {"Btrfs", 65600, "_BHRfS_M"}, {"F2FS", 1024, "\x10\x20\xf5\xf2"},
-                                       {"LUKS", 0, "LUKS\xba\xbe"},  {"LVM", 512, "LABELONE"},
+                                       {"LUKS", 0, "LUKS\xba\xbe"},  {"LVM", 536, "LVM2 001"},
                                        {"GPT", 512, "EFI PART"},     {"FAT, NTFS or MBR", 510, "\x55\xaa"}};
   for (const Signature& signature : kSignatures)
     if (head.substr(signature.offset).starts_with(signature.magic))
       return internal_error("will not format " + device +
-                            ": blkid recognizes no file system, but it has the signature of " + signature.name);
+                            ": blkid recognizes no file system, but it has the signature of " + signature.name +
+                            ". Repair it, or overwrite its first MiB with zeros to discard its data");
   return {};
 }
 

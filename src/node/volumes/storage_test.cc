@@ -96,8 +96,15 @@ TEST_CASE("volumes: a device whose superblock blkid rejects is not formatted") {
   use.directory = folder.path + "/mounted";
   const Result<ReadyVolume> refused = use_device(device, use);
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.ends_with("it has the signature of XFS"));
+  CHECK(refused.error().message.contains("it has the signature of XFS"));
   CHECK((os::read_file(device, 8 << 20).value() == content));
+
+  use.read_only = true;  // So a blank device is reported, and not formatted.
+  const std::string zeros(4 << 20, '\0'), wiped_lvm = std::string(512, '\0') + "LABELONE" + zeros;
+  for (const std::string& blank : {zeros, wiped_lvm}) {
+    REQUIRE(write_file_atomic(device, blank, 0600));
+    CHECK(use_device(device, use).error().message.starts_with("cannot mount unformatted disk"));
+  }
 }
 
 TEST_CASE("volumes: fsGroup follows no link, and OnRootMismatch trusts the root") {
