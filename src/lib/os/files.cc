@@ -27,6 +27,12 @@ Error path_error(std::string_view verb, const std::string& path, int err) {
   return error;
 }
 
+// Callers take a failure for an absent path, so one that may pass is tried again.
+bool examine_path(const std::string& path, struct stat& st, int flags) {
+  if (::fstatat(AT_FDCWD, path.c_str(), &st, flags) == 0) return true;
+  return (errno == EIO || errno == ENOMEM || errno == EINTR) && ::fstatat(AT_FDCWD, path.c_str(), &st, flags) == 0;
+}
+
 std::string parent_of(const std::string& path) {
   size_t slash = path.find_last_of('/');
   if (slash == std::string::npos) return ".";
@@ -271,12 +277,12 @@ Result<std::vector<std::string>> list_directory(const std::string& path) {
 
 bool exists(const std::string& path) {
   struct stat st;
-  return lstat(path.c_str(), &st) == 0;
+  return examine_path(path, st, AT_SYMLINK_NOFOLLOW);
 }
 
 bool is_directory(const std::string& path) {
   struct stat st;
-  return stat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode);
+  return examine_path(path, st, 0) && S_ISDIR(st.st_mode);
 }
 
 Result<uint64_t> tree_size(const std::string& path) {
