@@ -14,6 +14,7 @@
 #include "lib/base/strings.h"
 #include "lib/crypto/primitives.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "node/join/join.h"
 #include "ops/replace/heir.h"
 #include "ops/replace/name_transfer.h"
@@ -194,7 +195,7 @@ Status see_to_succession(const Options& options, const Layout& layout, const std
   const std::string dir = estate_dir(layout), name = options.text("replace"), file = options.text("replace-code-file");
   std::string code = options.text("replace-code");
   const bool told = !name.empty() || !code.empty() || !file.empty();
-  if (os::exists(layout.agent_dir() + "/identity.json")) {
+  if (TRY(os::is_present(layout.agent_dir() + "/identity.json"))) {
     if (told && !os::exists(dir + "/name"))
       LOG_WARN("agent",
                "replace: ignored because this machine is already a node. Only a host that has not joined can replace a "

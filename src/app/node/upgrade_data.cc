@@ -142,7 +142,9 @@ Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved
   for (const std::string& file : TRY(data_files_in(saved))) {
     const bool is_id = file == "server/tls/cluster-id";
     if (!is_id && !(file.starts_with("server/tls/") && (file.ends_with(".key") || file.ends_with(".crt")))) continue;
-    const std::string text = os::read_file(root + file).value_or("");
+    Result<std::string> read = os::read_file(root + file);
+    if (!read) read = os::read_file(root + file);  // One failed read proves no damage.
+    const std::string text = read.value_or("");
     const bool is_valid = is_id ? trim(text).size() == kUuidLength : text.find("-----BEGIN ") != std::string::npos;
     // A rotation deletes these certificates, and a start issues them again.
     const bool is_leaf = std::ranges::any_of(

@@ -37,11 +37,14 @@ Status check_identity(const IdentityParts& parts) {
 IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
   IdentityParts parts;
   parts.store = std::move(in_store);
-  const Result<bool> has_certificates = os::is_present(tls_dir + "/server-ca.crt");
-  parts.has_certificates = has_certificates.value_or(true);
-  if (!has_certificates) parts.read = has_certificates.error();
+  const auto may_exist = [&](const char* name) {
+    const Result<bool> is_present = os::is_present(tls_dir + "/" + name);
+    if (!is_present) parts.read = is_present.error();
+    return is_present.value_or(true);
+  };
+  parts.has_certificates = may_exist("server-ca.crt");
   for (const char* name : kEssentialKeys)
-    if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
+    if (parts.missing_key.empty() && !may_exist(name)) parts.missing_key = name;
   if (const auto text = os::read_checked(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
   else if (!text.error().is(Reason::kNotFound)) parts.read = text.error();
   return parts;

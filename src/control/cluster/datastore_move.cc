@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/store/revision_mark.h"
 #include "store/store/snapshots.h"
 #include "store/store/sqlite_store.h"
@@ -158,7 +159,7 @@ class Move {
 }  // namespace
 
 Status check_not_moving(const Layout& layout) {
-  if (!os::exists(move_note_file(layout))) return {};
+  if (!TRY(os::is_present(move_note_file(layout)))) return {};
   return Error(Reason::kConflict, "a move to another store is unfinished: run `skerry datastore move` again");
 }
 

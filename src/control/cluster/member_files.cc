@@ -92,7 +92,7 @@ Status check_not_removed(const Layout& layout) {
 }
 
 Status put_log_aside(const Layout& layout) {
-  if (!os::exists(raft_dir(layout))) return {};
+  if (!TRY(os::is_present(raft_dir(layout)))) return {};
   TRY(os::set_aside(raft_dir(layout)));
   return os::sync_directory(member_dir(layout));
 }

@@ -9,6 +9,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/signals.h"
 #include "lib/os/sysinfo.h"
 #include "store/raft_transport/wire.h"
@@ -171,7 +172,7 @@ class MemberOpening {
       return Error(Reason::kConflict, "cluster-reset: this server's store is unusable (" + intact.error().message +
                                           "). Reset another server, or run `skerry snapshot restore latest`");
     TRY(note_lost_writes(parts_.layout));
-    if (os::exists(options_.raft.dir))
+    if (TRY(os::is_present(options_.raft.dir)))
       if (Status applied = apply_whole_log(); !applied && !options_.store.accept_loss)
         return unusable_log(applied.error().message);
     TRY(put_log_aside(parts_.layout));
@@ -219,10 +220,10 @@ Result<raft::Member> own_member(const ClusterOptions& options, const Layout& lay
 Status prepare_member(const DatastoreParts& parts) {
   const Layout& layout = parts.layout;
   const MemberNote before = TRY(read_member_note(layout));
-  const MemberStart start{parts.options.server, parts.options.cluster_reset, os::exists(state_file(layout))};
+  const MemberStart start{parts.options.server, parts.options.cluster_reset, TRY(os::is_present(state_file(layout)))};
   MemberNote note = TRY(plan_member_start(before, start, layout.server_dir()));
-  if (before.stage == MemberStage::kMember && note.stage == MemberStage::kResets && !os::exists(raft_dir(layout)) &&
-      !parts.options.accept_data_loss)
+  if (before.stage == MemberStage::kMember && note.stage == MemberStage::kResets &&
+      !TRY(os::is_present(raft_dir(layout))) && !parts.options.accept_data_loss)
     return unusable_log(raft_dir(layout) + " is missing");
   if (note.id == 0) note.id = raft::new_id();
   if (note.stage == MemberStage::kMember) {

@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "control/cluster/datastore.h"
+#include "control/cluster/datastore_move.h"
 #include "control/cluster/member_files.h"
+#include "control/cluster/restored_hub.h"
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/shared_files.h"
 #include "lib/base/testing/temp_dir.h"
@@ -20,6 +22,20 @@ TEST_CASE("members: a server that cannot examine its directory is not taken for 
   const test_support::Unreadable fault(member_dir(layout));
   CHECK_FALSE(read_member_note(layout));
   CHECK_FALSE(checked_store_kind({}, layout));
+}
+
+TEST_CASE("members: a marker that cannot be examined stops the start") {
+  const test_support::TempDir directory;
+  const Layout layout{directory.path(), directory / "run", ""};
+  REQUIRE(write_member_note(layout, {MemberNote::Stage::kMember, 7, "", false}));
+  CHECK(check_not_moving(layout));
+  CHECK(put_log_aside(layout));
+  CHECK(note_restored_hub(layout, "snapshot"));
+  const test_support::Unreadable fault(layout.server_dir());
+  CHECK_FALSE(check_not_moving(layout));
+  CHECK_FALSE(put_log_aside(layout));
+  CHECK_FALSE(note_restored_hub(layout, "snapshot"));
+  CHECK_FALSE(read_replaceable_secret(layout.token_file()));
 }
 
 TEST_CASE("members: a token that nodes have never becomes the servers', nor the other way round") {

@@ -157,13 +157,13 @@ Status finish_restore(const ClusterOptions& options, const Layout& layout, const
 Status recover_from_restore(const ClusterOptions& options, const Layout& layout) {
   if (const auto journal = TRY(read_restore_journal(layout))) {
     // Other servers may have continued with that etcd meanwhile. Only the user can decide to overwrite their writes.
-    if (journal->into_etcd && os::exists(restore_draft_file(layout))) return unfinished_restore(*journal, "");
+    if (journal->into_etcd && TRY(os::is_present(restore_draft_file(layout)))) return unfinished_restore(*journal, "");
     TRY(finish_restore(options, layout, *journal));
     LOG_WARN("server", "the interrupted restore of " << journal->snapshot << " was finished");
     return {};
   }
   const std::string work = restore_work_dir(layout);
-  if (!os::exists(work)) return {};
+  if (!TRY(os::is_present(work))) return {};
   if (!os::exists(state_file(layout)) && !os::exists(etcd_settings_file(layout)))
     return Error(Reason::kConflict, std::string("the restore of a snapshot is unfinished: ") + kRestoreAgain +
                                         ". To start without the snapshot, delete " + work);

@@ -4,11 +4,12 @@
 #include "lib/base/random.h"
 #include "lib/json/json.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 
 namespace skerry::app {
 namespace {
 
-bool has_led_hub(const Layout& layout) { return os::exists(layout.server_dir() + "/tls/hub-ca.crt"); }
+Result<bool> has_led_hub(const Layout& layout) { return os::is_present(layout.server_dir() + "/tls/hub-ca.crt"); }
 
 Status write_restored_hub_note(const Layout& layout, const std::string& snapshot) {
   return os::write_file_atomic(layout.server_dir() + "/restored-hub", snapshot, 0600);
@@ -17,11 +18,11 @@ Status write_restored_hub_note(const Layout& layout, const std::string& snapshot
 }  // namespace
 
 Status note_restored_hub(const Layout& layout, const std::string& snapshot) {
-  return has_led_hub(layout) ? write_restored_hub_note(layout, snapshot) : Status();
+  return TRY(has_led_hub(layout)) ? write_restored_hub_note(layout, snapshot) : Status();
 }
 
 Status mark_restored_hub(const Layout& layout, store::Store& store, const Clock& clock, const std::string& snapshot) {
-  if (!has_led_hub(layout) && TRY(store.read("/registry/fleets.skerry.io/", "", 1)).values.empty()) return {};
+  if (!TRY(has_led_hub(layout)) && TRY(store.read("/registry/fleets.skerry.io/", "", 1)).values.empty()) return {};
   if (!snapshot.empty()) TRY(write_restored_hub_note(layout, snapshot));
   const Json metadata = json::object_of("name", api::kRestoredHubMap, "namespace", "kube-system", "uid",
                                         SystemRandom().uuid(), "creationTimestamp", format_rfc3339(clock.now()));

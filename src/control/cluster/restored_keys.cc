@@ -102,13 +102,13 @@ Result<Files> decrypt_attached(const ClusterOptions& options, const Layout& layo
 Result<RestoredKeys> choose_restored_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
                                           const Files& attached, bool replace_all) {
   RestoredKeys keys;
-  const bool has_own = TRY(has_keys_of_snapshot(layout, draft, attached));
+  const Result<bool> has_own = has_keys_of_snapshot(layout, draft, attached);
   if (!attached_text(attached, "tls/server-ca.crt").empty()) {
     const bool was_rotated = !attached_text(attached, "tls/rotations.json").empty();
     keys.replaces_all =
-        replace_all || !has_own ||
+        replace_all || !TRY(has_own) ||
         (was_rotated && has_later_cas(layout, decrypt_attached(options, layout, attached).value_or(Files())));
-  } else if (!has_own) {
+  } else if (!has_own.value_or(true)) {
     LOG_WARN("snapshot",
              "the snapshot holds no keys, and this server has none for its cluster: restore server/tls from a backup");
   }

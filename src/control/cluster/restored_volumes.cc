@@ -10,6 +10,7 @@
 #include "kube/api/restore_request.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/snapshots/new_identity.h"
 
 namespace skerry::app {
@@ -84,9 +85,9 @@ Status mark_synchronous_volumes(store::Store& store, const Clock& clock, std::st
 Status mark_restored_volumes(const Layout& layout, store::Store& store, const Clock& clock) {
   const Result<store::Value> in_store = store.get(kRestoreNoteKey);
   if (!in_store && !in_store.error().is(Reason::kNotFound)) return in_store.error();
-  if (!in_store && !os::exists(lost_writes_note(layout))) return {};
+  if (!in_store && !TRY(os::is_present(lost_writes_note(layout)))) return {};
   const std::string snapshot =
-      in_store && in_store->value ? *in_store->value : os::read_file(lost_writes_note(layout), 4096).value_or("");
+      in_store && in_store->value ? *in_store->value : TRY(os::read_if_present(lost_writes_note(layout)));
   for (const MonoTime end = clock.mono() + kTimeToMarkVolumes;; sleep_for(milliseconds(100))) {
     Status marked = store.barrier();
     if (marked) marked = mark_synchronous_volumes(store, clock);

@@ -171,7 +171,8 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer) {
     if (!may_be_missing(name) && json::str(files, name).empty())
       return Error(Reason::kConflict, std::string("the server's join response has no ") + name);
   for (const char* name : {kServerAuthority, kOwnKeys})
-    if (auto own = auth::read_secret_file(dir + "/" + name); own && *own != json::str(files, name))
+    if (const std::string own = TRY(read_replaceable_secret(dir + "/" + name));
+        !own.empty() && own != json::str(files, name))
       return Error(Reason::kConflict, dir +
                                           " has the keys of another cluster, which joining would overwrite. To discard "
                                           "them, move that directory away");

@@ -21,6 +21,7 @@
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/snapshots/new_identity.h"
 #include "store/snapshots/sealing.h"
 #include "store/store/plain_copy.h"
@@ -46,10 +47,12 @@ std::string request_of(const Snapshots::Wish& wish) {
 
 // Its name. `known`: all that there are, as far as anybody had to ask.
 Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, backup::SnapshotFiles& known) const {
-  known = folder_.list();
+  const Result<backup::SnapshotFiles> listed = folder_.checked_list();
+  if (!listed && wish.name == "latest") return listed.error();
+  known = listed.value_or(backup::SnapshotFiles());
   if (wish.name.find('/') != std::string::npos) {
     if (!os::exists(wish.name)) return Error(Reason::kNotFound, "there is no snapshot " + wish.name);
-    if (os::exists(wish.name + "-wal")) {  // A store that was set aside has its last writes there.
+    if (TRY(os::is_present(wish.name + "-wal"))) {  // A store that was set aside has its last writes there.
       TRY(store::save_snapshot(wish.name, to, {}));
       return wish.name;
     }
@@ -73,6 +76,9 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
     chosen = choose();
   }
   if (!chosen) return chosen.error();
+  for (const backup::SnapshotFile& file : known)
+    if (wish.name == "latest" && !file.in_bucket && file.cluster.empty() && file.taken > chosen->taken)
+      LOG_WARN("snapshot", file.name << " is newer than " << chosen->name << ", but its cluster ID cannot be read");
   const auto source = chosen->in_bucket ? remote->get(backup::name_in_bucket(*chosen))
                                         : archive::open_source(folder_.path_of(chosen->name));
   if (const Status copied = source ? archive::save_to_file(*source, to) : source.error(); !copied)
@@ -144,7 +150,8 @@ Result<RestoreJournal> Snapshots::prepare_and_commit(const Wish& wish, bool repl
 
   const std::string draft = restore_draft_file(layout_);
   backup::SnapshotFiles known;
-  RestoreJournal journal{.request = request_of(wish), .into_etcd = store_kind(options_, layout_) == StoreKind::kEtcd};
+  RestoreJournal journal{.request = request_of(wish),
+                         .into_etcd = TRY(checked_store_kind(options_, layout_)) == StoreKind::kEtcd};
   journal.snapshot = TRY(fetch(wish, draft, known));
   if (const auto checked = store::check_snapshot(draft); !checked)
     return internal_error(journal.snapshot + " cannot be restored: " + checked.error().message);

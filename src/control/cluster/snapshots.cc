@@ -16,6 +16,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/file_cipher.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/store/files.h"
 #include "store/store/snapshot_edits.h"
 
@@ -37,7 +38,7 @@ backup::SnapshotFile Snapshots::of_store() const {
 std::string Snapshots::cluster() const { return read_identity(layout_.server_dir() + "/tls", "").certificates; }
 
 bool Snapshots::encrypts() const {
-  return !options_.encryption_provider_config.empty() || os::exists(encryption_file(layout_));
+  return !options_.encryption_provider_config.empty() || os::is_present(encryption_file(layout_)).value_or(true);
 }
 
 // The certificates and the token: without them a restored cluster would be another one to its nodes and users. Of a

@@ -12,6 +12,7 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
+#include "lib/os/if_present.h"
 #include "lib/os/project_quota.h"
 #include "node/common/files.h"
 #include "node/volumes/copy_number.h"
@@ -140,7 +141,7 @@ Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty,
   root.reset();
   if (!unpacked) return (void)os::remove_tree(fresh), unpacked.error();
   for (const std::string& old : {path, path + ".img"})
-    if (os::exists(old)) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
+    if (TRY(os::is_present(old))) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
   TRY(os::rename_file(fresh, in_file ? path + ".img" : path));
   TRY(agent::set_restore_stage(path, agent::RestoreStage::kNone));
   return os::sync_directory(folder);

@@ -11,6 +11,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "store/store/files.h"
 #include "store/store/snapshot_edits.h"
 
@@ -75,9 +76,11 @@ SnapshotFile SnapshotFolder::describe(const std::string& name) const {
   return file;
 }
 
-SnapshotFiles SnapshotFolder::list() const {
+SnapshotFiles SnapshotFolder::list() const { return checked_list().value_or(SnapshotFiles()); }
+
+Result<SnapshotFiles> SnapshotFolder::checked_list() const {
   SnapshotFiles files;
-  for (const std::string& name : os::list_directory(dir_).value_or(std::vector<std::string>())) {
+  for (const std::string& name : TRY(os::list_if_present(dir_))) {
     if (!name.ends_with(".db")) continue;
     const SnapshotFile f = describe(name.substr(0, name.size() - 3));
     const auto is_older = [&](auto& o) { return std::tie(o.taken, o.revision) < std::tie(f.taken, f.revision); };

@@ -20,7 +20,8 @@ class SnapshotFolder {
  public:
   SnapshotFolder(std::string dir, const Clock& clock) : dir_(std::move(dir)), clock_(clock) {}
 
-  SnapshotFiles list() const;  // newest first
+  Result<SnapshotFiles> checked_list() const;  // Newest first.
+  SnapshotFiles list() const;                  // The same, but empty if the directory cannot be read.
   std::string path_of(const std::string& name) const { return dir_ + "/" + name + ".db"; }
   // `write` makes a checked snapshot at the path that it is given; when that is complete it gets a name that begins
   // with `kind`. One writes at a time, and is not waited for without end: a suspended `skerry snapshot save` must not

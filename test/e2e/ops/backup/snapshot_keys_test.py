@@ -62,6 +62,11 @@ server.start()
 check(server.call("GET", "/api", token=account)[0] == 200, "tokens of service accounts are accepted")
 server.stop()
 
+traced = sh("strace", "-P", second, "-e", "trace=%%stat", "-e", "inject=%%stat:error=EIO:when=1",
+            SKERRY, "snapshot", "restore", second, "--token", token, *server.own, "--config", "/dev/null", check=False)
+check("INJECTED" in traced.stderr and traced.returncode == 0, "one I/O error does not make a file absent")
+with unreadable(state / "snapshots"):
+    check(f"{state}/snapshots" in restore("latest").stderr, "no snapshot counts as the latest while their directory is unreadable")
 encryption_keys = state / "encryption-config.json"
 with unreadable(encryption_keys):
     check("delete that file" in restore(first).stderr and encryption_keys.is_symlink(), "a restore does not replace unreadable encryption keys")
