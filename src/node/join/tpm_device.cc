@@ -46,14 +46,15 @@ TpmDevice::~TpmDevice() {
 }
 
 Status TpmDevice::open(const std::string& device) {
-  fd_.reset(::open(device.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+  const int fd = ::open(device.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  if (fd < 0 && errno != ENXIO) return errno_error(device, errno);
+  fd_.reset(fd);
   if (fd_) return {};
-  if (errno != ENXIO) return errno_error(device, errno);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   device.copy(address.sun_path, sizeof address.sun_path - 1);
   fd_.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (::connect(fd_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
+  if (!fd_ || ::connect(fd_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
     return errno_error(device, errno);
   return {};
 }
