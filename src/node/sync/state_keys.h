@@ -28,6 +28,7 @@ inline constexpr const char* kVolumesMade = "volume-made";              // + pat
 inline constexpr const char* kVolumesSince = "volume-notes-since";      // when kVolumesMade began to be recorded
 inline constexpr const char* kReplicatedVolumes = "volume-replicated";  // + path: {id, namespace, claim, bytes}
 inline constexpr const char* kAttachments = "attachment/";              // + volume: its CSI publish context
+inline constexpr const char* kFormattedDevices = "volume-device/";      // + volume: the claim that has data on it
 inline constexpr const char* kIscsiLogins = "iscsi-login/";             // + target/portal/interface: a session
 
 // net/policy, which cannot include this file.
@@ -47,8 +48,8 @@ inline constexpr const char* kLocalHeldPods = "on-site/held/";              // +
 
 // NodeState asserts that each key it writes starts with one of these. None may be a prefix of another.
 inline constexpr std::array kAll{
-    kCluster,     kPodStatuses,  kTokens,        kEvents,     kStaticPods,  kCronRuns,     kCronSent,
-    kDevices,     kDeviceClaims, kDeviceDrivers, kVolumeUses, kVolumesMade, kVolumesSince, kReplicatedVolumes,
-    kAttachments, kIscsiLogins,  kNetworkPolicy, kLocal,      kMeshKey};
+    kCluster,     kPodStatuses,  kTokens,        kEvents,     kStaticPods,  kCronRuns,        kCronSent,
+    kDevices,     kDeviceClaims, kDeviceDrivers, kVolumeUses, kVolumesMade, kVolumesSince,    kReplicatedVolumes,
+    kAttachments, kIscsiLogins,  kNetworkPolicy, kLocal,      kMeshKey,     kFormattedDevices};
 
 }  // namespace skerry::agent::state_keys

@@ -40,7 +40,7 @@ std::string unfinished_disk(const std::string& file) { return file + ".new"; }
 bool mounted_ext4_grows() { return ::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) == 1; }
 
 struct DiskHead {
-  bool xfs = false;
+  bool xfs = false, ext4 = false;  // Neither, if the superblock is lost.
   int64_t ext4_bytes = 0;
   bool ext4_damaged = false;
   bool has_idle_orphan_file = false;  // It has the feature, and was unmounted cleanly.
@@ -50,13 +50,15 @@ Result<DiskHead> read_disk_head(const std::string& file) {
   // In words of 32 bits; ext4's superblock begins at byte 1024.
   constexpr size_t kBlocks = 257, kMagicAndState = 270, kCompatible = 279, kIncompatible = 280,
                    kReadOnlyCompatible = 281;
-  constexpr uint32_t kXfsMagic = 0x58465342, kHasErrors = 2 << 16;
+  constexpr uint32_t kXfsMagic = 0x58465342, kExt4Magic = 0xef53, kHasErrors = 2 << 16;
   constexpr uint32_t kOrphanFile = 0x1000, kNeedsRecovery = 0x4, kOrphansPresent = 0x10000;
   uint32_t words[512];
   const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
   if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
-  return DiskHead{.ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
+  if ((le32toh(words[kMagicAndState]) & 0xffff) != kExt4Magic) return DiskHead{};
+  return DiskHead{.ext4 = true,
+                  .ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
                   .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0,
                   .has_idle_orphan_file = (le32toh(words[kCompatible]) & kOrphanFile) != 0 &&
                                           (le32toh(words[kIncompatible]) & kNeedsRecovery) == 0 &&
@@ -164,7 +166,7 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
 bool grows_offline(const std::string& file, int64_t bytes) {
   if (mounted_ext4_grows()) return false;
   const Result<DiskHead> head = read_disk_head(file);
-  return head && !head->xfs && head->ext4_bytes < bytes && os::has_tool("resize2fs");
+  return head && head->ext4 && head->ext4_bytes < bytes && os::has_tool("resize2fs");
 }
 
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
@@ -192,13 +194,17 @@ Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& 
 }
 
 Status repair_disk_file(const std::string& file, Repair repair) {
-  constexpr int kErrorsLeft = 4;
+  constexpr int kErrorsLeft = 4, kOperationalError = 8;
   constexpr std::chrono::hours kRepairTimeout{1};
   if (TRY(os::find_loop_device(file))) return Error(Reason::kConflict, "its file system is still in use");
+  const DiskHead head = TRY(read_disk_head(file));
+  const auto repair_xfs = [&] { return os::run_tool({"xfs_repair", "-fL", file}, kRepairTimeout); };
   // xfs_repair has no safe mode. Mounting replays the log.
-  if (TRY(read_disk_head(file)).xfs)
-    return repair == Repair::kSafe ? Status() : os::run_tool({"xfs_repair", "-fL", file}, kRepairTimeout);
+  if (head.xfs) return repair == Repair::kSafe ? Status() : repair_xfs();
   const auto checked = TRY(os::ask_tool({"e2fsck", repair == Repair::kSafe ? "-fp" : "-fy", file}, kRepairTimeout));
+  // Each tool looks for a backup of its own superblock, and changes nothing if there is none.
+  if (!head.ext4 && repair != Repair::kSafe && checked.exit_code == kOperationalError && os::has_tool("xfs_repair"))
+    return repair_xfs();
   return checked.exit_code >= 0 && checked.exit_code < kErrorsLeft ? Status() : os::tool_error("e2fsck", checked);
 }
 

@@ -134,7 +134,7 @@ Result<ReadyVolume> IscsiVolumes::set_up(const VolumeUse& use) {
   const std::string device = iscsi_device_of(disk);
   if (!exists(device))
     return Error(Reason::kServiceUnavailable, disk.target + " shows no LUN " + std::to_string(disk.lun));
-  return use_device(device, use);
+  return use_device(device, use, state_);
 }
 
 Status IscsiVolumes::log_in(const IscsiDisk& disk, const std::string& portal, const VolumeUse& use) {

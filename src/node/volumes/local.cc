@@ -134,7 +134,7 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
 Result<ReadyVolume> LocalVolumes::set_up_manual(const std::string& path, const VolumeUse& use) {
   if (copies_.holds(volume_id(use)))
     return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
-  if (is_block_device(path)) return use_device(path, use);
+  if (is_block_device(path)) return use_device(path, use, state_);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
   if (has_disk_file(path))
     return is_mount_point(use.directory) ? ReadyVolume{use.directory, true} : mount_from_disk_file(path, use);

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/mounts.h"
 #include "lib/os/tools.h"
@@ -34,7 +35,15 @@ constexpr MountFlag kMountFlags[] = {{"ro", "rw", MS_RDONLY},
                                      {"strictatime", "nostrictatime", MS_STRICTATIME},
                                      {"lazytime", "nolazytime", MS_LAZYTIME},
                                      {"dirsync", "", MS_DIRSYNC},
-                                     {"defaults", "_netdev", 0}};
+                                     {"user", "", MS_NOEXEC | MS_NOSUID | MS_NODEV},
+                                     {"users", "", MS_NOEXEC | MS_NOSUID | MS_NODEV}};
+
+// mount(8) does not pass these to the kernel.
+bool is_userspace_option(std::string_view option) {
+  constexpr std::string_view kNames[] = {"defaults", "_netdev", "auto", "noauto", "nofail", "nouser", "nousers"};
+  return std::ranges::contains(kNames, option) || option.starts_with("x-") || option.starts_with("X-") ||
+         option.starts_with("comment=");
+}
 
 // The kernel's headers do not export these.
 struct XfsGrowth {
@@ -63,7 +72,7 @@ Status check_no_signature(const std::string& device, std::string_view head) {
 }
 
 // The type of its file system; empty: it has nothing on it.
-Result<std::string> content_of_device(const std::string& device) {
+Result<std::string> content_of_device(const std::string& device, const std::string& name) {
   constexpr int kNothingFound = 2;  // which blkid also says of a device that it cannot read
   const os::Fd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
   std::string head(128 << 10, '\0');
@@ -78,8 +87,46 @@ Result<std::string> content_of_device(const std::string& device) {
   const bool is_empty_partition = says("\nPART_ENTRY_") && !says("\nPTTYPE=");
   if (!has_found_nothing && !is_empty_partition)
     return Error(Reason::kInvalid, device + " has no file system, but is not empty: probably it has partitions");
-  TRY(check_no_signature(device, head));
+  TRY(check_no_signature(name, head));
   return std::string();
+}
+
+bool is_write_protected(const std::string& device) {
+  const os::Fd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
+  int is_read_only = 0;
+  return fd && ::ioctl(fd.get(), BLKROGET, &is_read_only) == 0 && is_read_only != 0;
+}
+
+std::string claim_uid_of(const VolumeUse& use) { return json::str(use.claim, {"metadata", "uid"}); }
+
+// Not by the device, because the name of an iSCSI disk changes from one login to the next.
+std::string device_record_of(const VolumeUse& use) {
+  return state_keys::kFormattedDevices + json::str(use.volume, {"metadata", "name"});
+}
+
+// For messages whose remedy destroys data.
+std::string stable_name_of(const std::string& device, const VolumeUse& use) {
+  const std::string target = json::str(use.source, "iqn");
+  return target.empty() ? device : "LUN " + std::to_string(json::integer(use.source, "lun")) + " of " + target;
+}
+
+void record_device(const VolumeUse& use, NodeState& state) {
+  const std::string key = device_record_of(use), uid = claim_uid_of(use);
+  if (uid.empty() || state.get(key) == uid) return;
+  state.put(key, uid);
+  state.sync_soon();
+}
+
+// A file system whose first sectors were overwritten looks like a blank device, but can usually be repaired.
+Status format_device(const std::string& device, const std::string& type, const VolumeUse& use, const NodeState& state) {
+  if (TRY(state.read(device_record_of(use))) == claim_uid_of(use))
+    return internal_error("will not format " + stable_name_of(device, use) +
+                          ": it has no file system, but had one with this claim's data. Repair it, or run `mkfs." +
+                          type + "` on it to start with an empty volume");
+  LOG_INFO("volumes", "formatting the blank device " << device << " as " << type);
+  std::vector<std::string> make{"mkfs." + type, device};
+  if (type.starts_with("ext")) make.insert(make.begin() + 1, {"-q", "-m0"});
+  return os::run_tool(make, kDiskToolPatience);
 }
 
 }  // namespace
@@ -88,7 +135,7 @@ MountOptions parse_mount_options(const std::vector<std::string>& options) {
   MountOptions parsed;
   const std::string all = join(options, ",");
   for (std::string_view option : split(all, ',')) {
-    if (option.empty()) continue;
+    if (option.empty() || is_userspace_option(option)) continue;
     const auto* known = std::ranges::find_if(kMountFlags, [&](auto& f) { return option == f.on || option == f.off; });
     if (known == std::end(kMountFlags)) parsed.data.append(parsed.data.empty() ? "" : ",").append(option);
     else if (option == known->on) parsed.flags |= known->flag;
@@ -106,26 +153,27 @@ Result<ReadyVolume> use_directory(const std::string& path, const VolumeUse& use)
   return ReadyVolume{use.directory, true};
 }
 
-Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use) {
+Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use, NodeState& state) {
   if (use.block) return ReadyVolume{device, false};
-  if (TRY(os::has_mount_at(use.directory))) return ReadyVolume{use.directory, true};
+  if (TRY(os::has_mount_at(use.directory))) {
+    record_device(use, state);
+    return ReadyVolume{use.directory, true};
+  }
   const std::string asked = json::str(use.source, "fsType");
   if (!asked.empty() && !is_dns_label(asked))
     return Error(Reason::kInvalid, in_quotes(asked) + " is not a valid fsType");
   MountOptions options = parse_mount_options(use.mount_options);
   // Other pods may want to write, unless the volume is one that other nodes read at the same time.
-  if (json::boolean(use.source, "readOnly") ||
+  if (json::boolean(use.source, "readOnly") || is_write_protected(device) ||
       (use.read_only &&
        std::ranges::count(json::strings(json::find(use.volume, {"spec", "accessModes"})), "ReadOnlyMany") > 0))
     options.flags |= MS_RDONLY;
   const bool writes = !use.read_only && (options.flags & MS_RDONLY) == 0;
-  std::string type = TRY(content_of_device(device));
+  std::string type = TRY(content_of_device(device, stable_name_of(device, use)));
   if (type.empty()) {
     if (!writes) return Error(Reason::kInvalid, "cannot mount unformatted disk " + device + " in read-only mode");
     type = asked.empty() ? "ext4" : asked;
-    std::vector<std::string> make{"mkfs." + type, device};
-    if (type.starts_with("ext")) make.insert(make.begin() + 1, {"-q", "-m0"});
-    TRY(os::run_tool(make, kDiskToolPatience));
+    TRY(format_device(device, type, use, state));
   } else if (!asked.empty() && asked != type && !(asked == "ext4" && type.starts_with("ext"))) {
     return Error(Reason::kInvalid,
                  "failed to mount the volume as " + in_quotes(asked) + ", it already contains " + type);
@@ -133,6 +181,7 @@ Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use) 
     TRY(check_ext(device, false));
   }
   TRY(os::mount_at(device, use.directory, type, options.flags, options.data));
+  record_device(use, state);
   return ReadyVolume{use.directory, true};
 }
 

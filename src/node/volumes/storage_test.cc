@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "lib/base/strings.h"
+#include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/sync/test_server.h"
 #include "node/volumes/disk_file.h"
@@ -90,11 +91,13 @@ TEST_CASE("volumes: a pod gets no volume that is another claim's, and no ephemer
 
 TEST_CASE("volumes: a device whose superblock blkid rejects is not formatted") {
   TestFolder folder;
+  TestServer server;
+  TestLife life(folder, server);
   const std::string device = folder.path + "/device", content = "XFSB" + std::string(4 << 20, '\0');
   REQUIRE(write_file_atomic(device, content, 0600));
   VolumeUse use;
   use.directory = folder.path + "/mounted";
-  const Result<ReadyVolume> refused = use_device(device, use);
+  const Result<ReadyVolume> refused = use_device(device, use, life.state);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.contains("it has the signature of XFS"));
   CHECK((os::read_file(device, 8 << 20).value() == content));
@@ -103,7 +106,22 @@ TEST_CASE("volumes: a device whose superblock blkid rejects is not formatted") {
   const std::string zeros(4 << 20, '\0'), wiped_lvm = std::string(512, '\0') + "LABELONE" + zeros;
   for (const std::string& blank : {zeros, wiped_lvm}) {
     REQUIRE(write_file_atomic(device, blank, 0600));
-    CHECK(use_device(device, use).error().message.starts_with("cannot mount unformatted disk"));
+    CHECK(use_device(device, use, life.state).error().message.starts_with("cannot mount unformatted disk"));
+  }
+}
+
+TEST_CASE("volumes: a disk file without its superblock is not resized, and its own tool repairs it") {
+  TestFolder folder;
+  const std::string file = folder.path + "/pvc-1.img";
+  for (const std::string type : {"xfs", "ext4"}) {
+    CAPTURE(type);
+    REQUIRE(write_file_atomic(file, "", 0600));
+    std::filesystem::resize_file(file, 320 << 20);
+    REQUIRE(os::run_tool({"mkfs." + type, "-q", "-b", type == "xfs" ? "size=4096" : "4096", file}));
+    REQUIRE(os::run_tool({"dd", "if=/dev/zero", "of=" + file, "bs=4096", "count=1", "conv=notrunc"}));
+    CHECK_FALSE(grows_offline(file, 320 << 20));
+    CHECK(repair_disk_file(file, Repair::kForced));
+    CHECK(os::ask_tool({"blkid", "-p", "-o", "value", "-s", "TYPE", file}).value().output.starts_with(type));
   }
 }
 
@@ -142,6 +160,8 @@ TEST_CASE("volumes: of mount options the last one counts") {
   const MountOptions options = parse_mount_options({"ro,noexec", "commit=9", "", "rw,defaults,discard"});
   CHECK(options.flags == MS_NOEXEC);
   CHECK(options.data == "commit=9,discard");
+  CHECK(parse_mount_options({"nofail,noauto", "x-systemd.device-timeout=5", "nouser,_netdev,user_xattr"}).data ==
+        "user_xattr");
 }
 
 TEST_CASE("volumes: no field of an NFS or iSCSI volume becomes an option or a path") {
