@@ -6,12 +6,13 @@
 #include <cerrno>
 
 #include "control/cluster/cluster_identity.h"
+#include "control/cluster/server_tokens.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/rotation.h"
+#include "lib/base/strings.h"
 #include "lib/json/json.h"
 #include "lib/os/checked_file.h"
 #include "lib/os/files.h"
-#include "lib/os/if_present.h"
 
 namespace skerry::app {
 namespace {
@@ -92,7 +93,10 @@ Status check_cluster_keys(const Files& files) {
 
 Files keys_missing_here(const Layout& layout, const Files& files) {
   const auto is_lost = [&](const std::string& name) {
-    return !attached_text(files, name).empty() && !os::is_present(layout.server_dir() + "/" + name).value_or(true);
+    if (attached_text(files, name).empty()) return false;
+    const Result<std::string> own = read_replaceable_secret(layout.server_dir() + "/" + name);
+    const bool is_pem = attached_text(files, name).starts_with("-----BEGIN ");
+    return own && (is_pem ? !own->contains("-----BEGIN ") : trim(*own).empty() || own->contains('\0'));
   };
   Files missing;
   for (const store::AttachedFile& file : files) {

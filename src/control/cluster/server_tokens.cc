@@ -38,6 +38,12 @@ Result<ServerTokens> choose_tokens(const std::string& token, const std::string& 
   return kept;
 }
 
+void restore_missing_tokens(const Layout& layout) {
+  // A restore that sets another cluster's token aside leaves its twin.
+  for (const std::string& file : {layout.token_file(), server_token_file(layout)})
+    if (!os::is_present(file + "-old").value_or(true)) os::restore_if_missing(file);
+}
+
 Result<std::string> read_replaceable_secret(const std::string& path) {
   const Result<std::string> text = auth::read_secret_file(path);
   if (!text && (text.error().is(Reason::kNotFound) || text.error().is(Reason::kGone))) return "";

@@ -15,6 +15,8 @@ namespace skerry::app {
 
 inline std::string server_token_file(const Layout& layout) { return layout.server_dir() + "/server-token"; }
 
+// From their twins. Machines join with the tokens, and snapshots are encrypted with them.
+void restore_missing_tokens(const Layout& layout);
 // Empty if the file is missing or damaged. Any other failure is an error, so that the file is not replaced.
 Result<std::string> read_replaceable_secret(const std::string& path);
 

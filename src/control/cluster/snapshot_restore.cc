@@ -1,5 +1,6 @@
 // Snapshots: restoring one. All that can go wrong with it is tried on a copy, before anything of the server is touched.
 #include <algorithm>
+#include <filesystem>
 
 #include "control/cluster/cluster_identity.h"
 #include "control/cluster/cluster_keys.h"
@@ -69,6 +70,10 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
     return backup::choose_snapshot(among, wish.name, wish.revision);
   };
   auto chosen = choose();
+  std::error_code ignored;
+  if (!chosen && chosen.error().is(Reason::kNotFound) && wish.name != "latest" &&
+      std::filesystem::is_regular_file(wish.name, ignored))
+    return fetch({.name = "./" + wish.name}, to, known);
   // What is here is restored without the bucket, which may be away.
   const auto remote = chosen && wish.name != "latest" ? nullptr : TRY(options_.snapshots.open_bucket(clock_));
   if (remote) {
@@ -189,6 +194,7 @@ Result<std::string> Snapshots::restore(const Wish& wish) const {
     if (!finished && (!earlier || earlier->failure.empty())) return finished.error();
   }
   const bool was_interrupted = os::exists(restore_work_dir(layout_));
+  if (!earlier) restore_missing_tokens(layout_);
   const auto journal = prepare_and_commit(wish, earlier && earlier->replaces_keys);
   if (!journal) {
     // The journal may be in place although writing it has failed.

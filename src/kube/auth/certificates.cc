@@ -261,6 +261,7 @@ Result<std::string> make_private_key() {
 
 Result<std::string> load_or_create_private_key(const std::string& path) {
   auto pem = read_secret_file(path);
+  if (pem && !parse_private_key(*pem)) return internal_error(path + " does not hold a private key");
   if (pem || !pem.error().is(Reason::kNotFound)) return pem;
   std::string made = TRY(make_private_key());
   TRY(write_secret_file(path, made));

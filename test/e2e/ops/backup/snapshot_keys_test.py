@@ -43,12 +43,23 @@ server.stop()
 rotated_ca = (state / "tls/server-ca.crt").read_text()
 third = save("third")
 
-keys = {path: path.read_text() for path in (state / "tls/service.key", state / "tls/server-ca.key")}
+keys = {path: path.read_text() for path in (state / "tls/service.key", state / "tls/server-ca.key", state / "token")}
 (state / "tls/service.key").unlink()
+(state / "token").unlink()
 (state / "tls/server-ca.key").write_text("")
 server.start()
 server.stop()
-check(all(path.read_text() == text for path, text in keys.items()), "a missing key and an emptied key are restored from their twins")
+check(all(path.read_text() == text for path, text in keys.items()), "a missing key, a missing token and an emptied key are restored from their twins")
+
+for name in ("tls/service.key", "tls/.twins/service.key"):
+    (state / name).write_bytes(bytes(100))
+check("tls/service.key" in sh(*server.argv, check=False, timeout=120).stderr, "a server names a key that is zeroed, like its twin")
+(state / "token").unlink()
+check(sh("env", "-C", scratch, SKERRY, "snapshot", "restore", Path(third).name, *server.own, "--config", "/dev/null", check=False).returncode == 0,
+      "a restore finds a file in the current directory, and the token in its twin")
+check(all(path.read_text() == text for path, text in keys.items()), "it replaces the zeroed key")
+server.start()
+server.stop()
 
 (state / "tls/.twins/service.key").unlink()
 (state / "tls/service.key").unlink()
@@ -93,4 +104,11 @@ check("checksum of tls/cluster-id" in restore(third).stderr and not (state / "re
 
 shutil.rmtree(state)
 check(restore(first, "--new-identity").returncode == 0 and not (state / "site/key").exists(), "a new cluster does not get the site's key for its hub")
+
+(state / "server-token").write_text("of-the-old-cluster\n")
+server.start()
+server.stop()
+check((state / ".twins/server-token").exists() and restore(first, "--new-identity").returncode == 0, "a server with a token for servers gets a new identity")
+server.start()
+check(not (state / "server-token").exists(), "the old token does not return from its twin")
 done()
