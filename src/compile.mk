@@ -24,9 +24,9 @@ ifneq ($(filter asan tsan,$(V)),)
 $(foreach f,base json,$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private QUICK :=)$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private CXXFLAGS += -O1))
 endif
 # g++ tidies its memory less often: a twentieth of its time. In a unit it takes unnamed namespaces for those of a header, and warns.
-HEAP := --param ggc-min-heapsize=500000
+GCC_ONLY := $(if $(filter $(CLANGXX),$(CXX)),,--param ggc-min-heapsize=500000 $(if $(UNIT),-Wno-subobject-linkage))
 cxx = $(if $(filter $(QUICK),$(@:$(OBJ)/%=%)),$(QUICK_CXX) -include-pch $(PCH)/quick.pch,$(CXX) $(CPPFLAGS) $(CXXFLAGS) \
-  $(HEAP) $(if $(UNIT),-Wno-subobject-linkage) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
+  $(GCC_ONLY) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
 pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum >$@.sum
 # Only the compiler that made them can read them.
 $(call remember,$(B)/system,$(COMMON_HEADERS) $(shell { g++ --version; $(CLANGXX) --version; } 2>/dev/null | cksum))
