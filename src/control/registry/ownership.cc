@@ -129,7 +129,7 @@ Status check_manager(const api::Request& request) {
   if (name.empty() && applies) errors.required("fieldManager", "is required for apply patch");
   if (name.size() > kMaxManager) errors.too_long("fieldManager", kMaxManager);
   for (char c : name)
-    if ((c >= 0 && c < ' ') || c == 0x7f) {
+    if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) {
       errors.invalid("fieldManager", name, "should only contain printable characters");
       break;
     }
