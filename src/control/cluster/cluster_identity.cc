@@ -14,10 +14,10 @@ std::string identity_file(const std::string& tls_dir) { return tls_dir + "/clust
 
 Status check_identity(const IdentityParts& parts) {
   if (parts.store.empty()) {
-    // The file is written last: without it, a first start may have ended between the certificates and the first object.
     if (!parts.read)
       return Error(Reason::kGone, "the store is empty, but this server has had a cluster: its objects were lost (" +
                                       parts.read.error().message + ")");
+    // The file is written last: without it, a first start may have ended between the certificates and the first object.
     if (parts.certificates.empty()) return {};
     return Error(Reason::kGone, "the store is empty, but this server has the certificates of cluster " +
                                     parts.certificates + ": its objects were lost");
