@@ -68,7 +68,8 @@ class Unpacker {
     const Place place = TRY(place_of(item.name));
     const int folder = place.folder.get();
     const char* name = place.name.c_str();
-    if (is_whiteout) return done(::mknodat(folder, name, S_IFCHR, 0), "mknod");
+    // The layer's checksums include the mode that the runtime gives a whiteout.
+    if (is_whiteout) return done(::mknodat(folder, name, S_IFCHR | 0600, 0), "mknod");
     if (item.type == archive::TarEntry::kHardLink) {
       const Place first = TRY(place_of(item.link));
       return done(::linkat(first.folder.get(), first.name.c_str(), folder, name, 0), "link");
