@@ -139,6 +139,16 @@ class Site:
                 digest = hashlib.sha256(stamp(top) + b"".join(walk(top, ""))).digest()
                 return part.get("stamp") == "packs:" + base64.urlsafe_b64encode(digest).decode().rstrip("=")
 
+    def add_file_at_once(self, box, claim, name, content):
+        """A file that grew during a copy would freeze its pod, and the node would then wait ten times as long before the next one."""
+        key = next(key for key, part in self.ledger(box)["parts"].items() if part.get("claim") == claim)
+        volume = os.open(key[len("volume"):], os.O_RDONLY | os.O_DIRECTORY)
+        with open(os.open(".", os.O_TMPFILE | os.O_WRONLY, 0o644, dir_fd=volume), "wb") as file:
+            file.write(content)
+            file.flush()
+            os.link("/proc/self/fd/%d" % file.fileno(), name, dst_dir_fd=volume, follow_symlinks=True)
+        os.close(volume)
+
     def copied(self, box, claim):
         """What changes with each copy of that volume."""
         return next((part["chunks"] for part in self.ledger(box).get("parts", {}).values() if part.get("claim") == claim), None)
