@@ -40,6 +40,7 @@ constexpr MountFlag kMountFlags[] = {{"ro", "rw", MS_RDONLY},
 
 // mount(8) does not pass these to the kernel.
 bool is_userspace_option(std::string_view option) {
+  if (option.starts_with("X-mount.")) return false;  // These change the mount, so the kernel must refuse them.
   constexpr std::string_view kNames[] = {"defaults", "_netdev", "auto", "noauto", "nofail", "nouser", "nousers"};
   return std::ranges::contains(kNames, option) || option.starts_with("x-") || option.starts_with("X-") ||
          option.starts_with("comment=");

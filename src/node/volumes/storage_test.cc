@@ -160,6 +160,7 @@ TEST_CASE("volumes: of mount options the last one counts") {
   const MountOptions options = parse_mount_options({"ro,noexec", "commit=9", "", "rw,defaults,discard"});
   CHECK(options.flags == MS_NOEXEC);
   CHECK(options.data == "commit=9,discard");
+  CHECK(parse_mount_options({"X-mount.subdir=db", "X-note"}).data == "X-mount.subdir=db");
   CHECK(parse_mount_options({"nofail,noauto", "x-systemd.device-timeout=5", "nouser,_netdev,user_xattr"}).data ==
         "user_xattr");
 }
