@@ -265,7 +265,8 @@ Result<bool> LocalVolumes::is_mounted_from(const std::string& path, const Volume
   std::error_code ignored;
   if (!has_disk_file(path)) return std::filesystem::equivalent(path, use.directory, ignored);
   struct stat file {};
-  if (::stat(disk_file_of(path).c_str(), &file) != 0) return false;
+  if (::stat(disk_file_of(path).c_str(), &file) != 0)
+    return errno == ENOENT ? Result<bool>(false) : errno_error("examine " + disk_file_of(path), errno);
   if (auto in_use = in_use_.lock(); in_use->contains(path) && in_use->at(path).inode == file.st_ino) return true;
   if (!TRY(os::find_loop_device(disk_file_of(path)))) return false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) in_use->at(path).inode = file.st_ino;

@@ -38,20 +38,16 @@ int64_t device_size_of(const VolumeUse& use) {
   return disk_file_size(capacity_of(use).value(), api::replication::kLargestVolume);
 }
 
-// Asks the process, which also makes the kernel learn a new size. False if the file is gone or dead.
-bool refresh_device_file(const VolumeUse& use) {
-  struct statx file {};
-  return ::statx(AT_FDCWD, device_file_of(use).c_str(), AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &file) == 0;
-}
-
 // Whether the use's directory has the file system of the file that the process serves now.
 Result<bool> is_mounted_from_device(const VolumeUse& use) {
-  if (!TRY(os::has_mount_at(use.directory)) || !refresh_device_file(use)) return false;
+  if (!TRY(os::has_mount_at(use.directory)) || !TRY(refresh_device_file(device_file_of(use)))) return false;
   const auto loop = TRY(os::find_loop_device(device_file_of(use)));
+  if (!loop) return false;
   struct stat directory {};
   struct stat device {};
-  return loop && ::stat(use.directory.c_str(), &directory) == 0 && ::fstat(loop->fd.get(), &device) == 0 &&
-         directory.st_dev == device.st_rdev;
+  if (::stat(use.directory.c_str(), &directory) != 0 || ::fstat(loop->fd.get(), &device) != 0)
+    return errno_error("examine " + use.directory, errno);
+  return directory.st_dev == device.st_rdev;
 }
 
 // Makes every access fail, including reads from the page cache. ext4 and XFS have the same ioctl.
@@ -90,6 +86,14 @@ Error not_attached(const ProcessState& state) {
 
 bool can_hold_synchronous_volumes() {
   return exists("/dev/fuse") && exists("/dev/loop-control") && os::has_tool("mkfs.ext4");
+}
+
+Result<bool> refresh_device_file(const std::string& path) {
+  struct statx file {};
+  if (::statx(AT_FDCWD, path.c_str(), AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &file) == 0) return true;
+  // FUSE gives the last two once the process has closed its connection.
+  if (errno == ENOENT || errno == ENOTCONN || errno == ECONNABORTED) return false;
+  return errno_error("examine " + path, errno);
 }
 
 void sync_synchronous_volumes(const std::string& agent_dir) {
@@ -149,7 +153,8 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
 Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
   const std::string fault = is_mount_point(use.directory) ? file_system_fault(use) : "";
   // The errors of a file system whose device was fenced say nothing about the volume.
-  if (fault.empty() || !refresh_device_file(use) || !TRY(os::find_loop_device(device_file_of(use)))) return {};
+  const std::string device = device_file_of(use);
+  if (fault.empty() || !TRY(refresh_device_file(device)) || !TRY(os::find_loop_device(device))) return {};
   parts_.mounts.report_fault(use, fault, "The node stops its pods to check it");
   parts_.fencing.kill_pods(use);
   (void)sync_file_system(use.directory);
@@ -161,7 +166,7 @@ Status SynchronousVolumes::detach_if_faulty(const VolumeUse& use) const {
 Status SynchronousVolumes::mount(const VolumeUse& use, const ProcessState& state) const {
   TRY(unmount(use.directory));
   Status mounted = parts_.mounts.mount(device_file_of(use), static_cast<int64_t>(state.size), use);
-  if (mounted || !refresh_device_file(use)) return mounted;
+  if (mounted || !refresh_device_file(device_file_of(use)).value_or(false)) return mounted;
   return report_failure(use, mounted.error());
 }
 
@@ -193,7 +198,7 @@ Status SynchronousVolumes::make_file_system(const VolumeUse& use, const ProcessS
 Status SynchronousVolumes::expand(const VolumeUse& use, int64_t /*bytes*/) {
   const ProcessState state = TRY(attach(use));
   if (state.attachment != Attachment::kServing) return not_attached(state);
-  if (std::cmp_less(state.size, device_size_of(use)) || !refresh_device_file(use))
+  if (std::cmp_less(state.size, device_size_of(use)) || !TRY(refresh_device_file(device_file_of(use))))
     return Error(Reason::kServiceUnavailable, "the volume's copies have not grown yet");
   return grow_disk_file(device_file_of(use), static_cast<int64_t>(state.size), use);
 }

@@ -20,6 +20,10 @@ namespace skerry::agent {
 // Whether the host has FUSE, loop devices and mkfs.ext4. It loads no kernel module.
 bool can_hold_synchronous_volumes();
 
+// Asks the process that serves the file, which also makes the kernel learn a new size. False if the file is gone or its
+// process has ended. Any other failure is an error, because a dead volume is shut down without its unsynced writes.
+Result<bool> refresh_device_file(const std::string& path);
+
 // Syncs the volumes that the node with this directory has mounted. Call it before their processes are killed.
 void sync_synchronous_volumes(const std::string& agent_dir);
 
