@@ -9,16 +9,14 @@
 
 #include <algorithm>
 
-#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
+#include "node/volumes/formatting.h"
 
 namespace skerry::agent {
 namespace {
-
-constexpr std::chrono::hours kDiskToolPatience{1};
 
 struct MountFlag {
   std::string_view on, off;
@@ -40,7 +38,8 @@ constexpr MountFlag kMountFlags[] = {{"ro", "rw", MS_RDONLY},
 
 // mount(8) does not pass these to the kernel.
 bool is_userspace_option(std::string_view option) {
-  if (option.starts_with("X-mount.")) return false;  // These change the mount, so the kernel must refuse them.
+  // These change what is mounted, so they must be refused.
+  if (option.starts_with("X-mount.") && !option.starts_with("X-mount.mkdir")) return false;
   constexpr std::string_view kNames[] = {"defaults", "_netdev", "auto", "noauto", "nofail", "nouser", "nousers"};
   return std::ranges::contains(kNames, option) || option.starts_with("x-") || option.starts_with("X-") ||
          option.starts_with("comment=");
@@ -53,81 +52,10 @@ struct XfsGrowth {
 };
 constexpr unsigned long kGrowExt4 = _IOW('f', 16, uint64_t), kGrowXfs = _IOW('X', 110, XfsGrowth);
 
-// blkid also reports nothing if a read fails or a superblock is corrupt. These are the bytes that wipefs erases.
-Status check_no_signature(const std::string& device, std::string_view head) {
-  struct Signature {
-    const char* name;
-    size_t offset;
-    std::string_view magic;
-  };
-  constexpr Signature kSignatures[] = {{"ext4", 1080, "\x53\xef"},   {"XFS", 0, "XFSB"},
-                                       {"Btrfs", 65600, "_BHRfS_M"}, {"F2FS", 1024, "\x10\x20\xf5\xf2"},
-                                       {"LUKS", 0, "LUKS\xba\xbe"},  {"LVM", 536, "LVM2 001"},
-                                       {"GPT", 512, "EFI PART"},     {"FAT, NTFS or MBR", 510, "\x55\xaa"}};
-  for (const Signature& signature : kSignatures)
-    if (head.substr(signature.offset).starts_with(signature.magic))
-      return internal_error("will not format " + device +
-                            ": blkid recognizes no file system, but it has the signature of " + signature.name +
-                            ". Repair it, or overwrite its first MiB with zeros to discard its data");
-  return {};
-}
-
-// The type of its file system; empty: it has nothing on it.
-Result<std::string> content_of_device(const std::string& device, const std::string& name) {
-  constexpr int kNothingFound = 2;  // which blkid also says of a device that it cannot read
-  const os::Fd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
-  std::string head(128 << 10, '\0');
-  if (!fd || ::read(fd.get(), head.data(), head.size()) != std::ssize(head))
-    return internal_error(device + " cannot be read");
-  const os::CommandResult seen = TRY(os::ask_tool({"blkid", "-p", "-o", "export", device}));
-  const bool has_found_nothing = seen.exit_code == kNothingFound && seen.output.empty();
-  if (seen.exit_code != 0 && !has_found_nothing) return os::tool_error("blkid", seen);
-  for (std::string_view line : split(seen.output, '\n'))
-    if (line.starts_with("TYPE=")) return std::string(line.substr(5));
-  const auto says = [&](const char* what) { return seen.output.find(what) != std::string::npos; };
-  const bool is_empty_partition = says("\nPART_ENTRY_") && !says("\nPTTYPE=");
-  if (!has_found_nothing && !is_empty_partition)
-    return Error(Reason::kInvalid, device + " has no file system, but is not empty: probably it has partitions");
-  TRY(check_no_signature(name, head));
-  return std::string();
-}
-
 bool is_write_protected(const std::string& device) {
   const os::Fd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
   int is_read_only = 0;
   return fd && ::ioctl(fd.get(), BLKROGET, &is_read_only) == 0 && is_read_only != 0;
-}
-
-std::string claim_uid_of(const VolumeUse& use) { return json::str(use.claim, {"metadata", "uid"}); }
-
-// Not by the device, because the name of an iSCSI disk changes from one login to the next.
-std::string device_record_of(const VolumeUse& use) {
-  return state_keys::kFormattedDevices + json::str(use.volume, {"metadata", "name"});
-}
-
-// For messages whose remedy destroys data.
-std::string stable_name_of(const std::string& device, const VolumeUse& use) {
-  const std::string target = json::str(use.source, "iqn");
-  return target.empty() ? device : "LUN " + std::to_string(json::integer(use.source, "lun")) + " of " + target;
-}
-
-void record_device(const VolumeUse& use, NodeState& state) {
-  const std::string key = device_record_of(use), uid = claim_uid_of(use);
-  if (uid.empty() || state.get(key) == uid) return;
-  state.put(key, uid);
-  state.sync_soon();
-}
-
-// A file system whose first sectors were overwritten looks like a blank device, but can usually be repaired.
-Status format_device(const std::string& device, const std::string& type, const VolumeUse& use, const NodeState& state) {
-  if (TRY(state.read(device_record_of(use))) == claim_uid_of(use))
-    return internal_error("will not format " + stable_name_of(device, use) +
-                          ": it has no file system, but had one with this claim's data. Repair it, or run `mkfs." +
-                          type + "` on it to start with an empty volume");
-  LOG_INFO("volumes", "formatting the blank device " << device << " as " << type);
-  std::vector<std::string> make{"mkfs." + type, device};
-  if (type.starts_with("ext")) make.insert(make.begin() + 1, {"-q", "-m0"});
-  return os::run_tool(make, kDiskToolPatience);
 }
 
 }  // namespace
@@ -146,7 +74,8 @@ MountOptions parse_mount_options(const std::vector<std::string>& options) {
 }
 
 Result<ReadyVolume> use_directory(const std::string& path, const VolumeUse& use) {
-  const unsigned long flags = parse_mount_options(use.mount_options).flags;
+  const auto [flags, data] = parse_mount_options(use.mount_options);
+  if (data.contains("X-mount.")) return Error(Reason::kInvalid, "the X-mount options are not supported: " + data);
   if (flags == 0) return ReadyVolume{path, true};
   if (!is_mount_point(use.directory))
     TRY(os::bind_mount(path, use.directory, /*recursive=*/false, os::BindPropagation::kBothWays));
@@ -170,7 +99,7 @@ Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use, 
        std::ranges::count(json::strings(json::find(use.volume, {"spec", "accessModes"})), "ReadOnlyMany") > 0))
     options.flags |= MS_RDONLY;
   const bool writes = !use.read_only && (options.flags & MS_RDONLY) == 0;
-  std::string type = TRY(content_of_device(device, stable_name_of(device, use)));
+  std::string type = TRY(content_of_device(device, use));
   if (type.empty()) {
     if (!writes) return Error(Reason::kInvalid, "cannot mount unformatted disk " + device + " in read-only mode");
     type = asked.empty() ? "ext4" : asked;

@@ -18,9 +18,8 @@ MountOptions parse_mount_options(const std::vector<std::string>& options);
 
 // The directory itself; with mount options, bound to the use's directory.
 Result<ReadyVolume> use_directory(const std::string& path, const VolumeUse& use);
-// For a block volume the device. Else its file system, mounted on the use's directory; one of the source's fsType is
-// made only where the device can be read and has nothing on it that blkid knows, and `state` has no record of
-// having mounted it for the same claim.
+// For a block volume the device. Else its file system, mounted on the use's directory. A blank device gets one of the
+// source's fsType, if formatting.h allows it.
 Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use, NodeState& state);
 // Lets the file system that use_device() has mounted fill a device that has at least `bytes` by now.
 Status fill_device(const std::string& device, const VolumeUse& use, int64_t bytes);

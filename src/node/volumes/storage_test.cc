@@ -5,12 +5,15 @@
 #include <sys/stat.h>
 
 #include "lib/base/strings.h"
+#include "lib/base/testing/unreadable.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/sync/test_server.h"
 #include "node/volumes/disk_file.h"
+#include "node/volumes/formatting.h"
 #include "node/volumes/fs_group.h"
 #include "node/volumes/mounting.h"
+#include "node/volumes/synchronous.h"
 #include "node/volumes/uses.h"
 
 using namespace skerry;
@@ -110,6 +113,35 @@ TEST_CASE("volumes: a device whose superblock blkid rejects is not formatted") {
   }
 }
 
+TEST_CASE("volumes: the LUN of an inline volume is formatted only once") {
+  TestFolder folder;
+  TestServer server;
+  TestLife life(folder, server);
+  const std::string device = folder.path + "/device";
+  REQUIRE(write_file_atomic(device, std::string(4 << 20, '\0'), 0600));
+  VolumeUse use{.pod_uid = "first", .source = json::object_of("iqn", "iqn.2027-01.example:disk", "lun", 1)};
+  record_device(use, life.state);
+  use.pod_uid = "second";
+  const Status refused = format_device(device, "ext4", use, life.state);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.starts_with("will not format LUN 1 of iqn.2027-01.example:disk"));
+  CHECK(content_of_device(device, use).value().empty());
+
+  use.source["lun"] = 2;
+  CHECK(format_device(device, "ext4", use, life.state));
+  CHECK(content_of_device(device, use).value() == "ext4");
+}
+
+TEST_CASE("volumes: a synchronous volume whose file cannot be examined does not count as dead") {
+  TestFolder folder;
+  const std::string file = folder.path + "/volume.device";
+  CHECK_FALSE(refresh_device_file(file).value());
+  REQUIRE(write_file_atomic(file, "", 0600));
+  CHECK(refresh_device_file(file).value());
+  const test_support::Unreadable fault(file);
+  CHECK_FALSE(refresh_device_file(file).has_value());
+}
+
 TEST_CASE("volumes: a disk file without its superblock is not resized, and its own tool repairs it") {
   TestFolder folder;
   const std::string file = folder.path + "/pvc-1.img";
@@ -160,7 +192,8 @@ TEST_CASE("volumes: of mount options the last one counts") {
   const MountOptions options = parse_mount_options({"ro,noexec", "commit=9", "", "rw,defaults,discard"});
   CHECK(options.flags == MS_NOEXEC);
   CHECK(options.data == "commit=9,discard");
-  CHECK(parse_mount_options({"X-mount.subdir=db", "X-note"}).data == "X-mount.subdir=db");
+  CHECK(parse_mount_options({"X-mount.subdir=db", "X-note", "X-mount.mkdir"}).data == "X-mount.subdir=db");
+  CHECK(use_directory("/data", {.mount_options = {"X-mount.subdir=db"}}).error().is(Reason::kInvalid));
   CHECK(parse_mount_options({"nofail,noauto", "x-systemd.device-timeout=5", "nouser,_netdev,user_xattr"}).data ==
         "user_xattr");
 }

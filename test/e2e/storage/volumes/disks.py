@@ -45,6 +45,15 @@ class Machine(lib.Server):
     def claim(self, name, size, **spec):
         self.must("POST", CLAIMS[:-1], {"metadata": {"name": name}, "spec": claim_spec(size, **spec)})
 
+    def static_claim(self, name, size, source, node, **terms):
+        """Creates a PersistentVolume on that node and its claim, and returns the volume for a pod."""
+        here = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}]}
+        spec = {"capacity": {"storage": size}, "accessModes": ["ReadWriteOnce"], "nodeAffinity": {"required": here}, **source, **terms}
+        self.must("POST", VOLUMES[:-1], {"metadata": {"name": name}, "spec": spec})
+        self.claim(name, size, volumeName=name, **terms)
+        until("bound", lambda: self.must("GET", CLAIMS + name)["status"]["phase"] == "Bound")
+        return of_claim(name)
+
     def pod(self, name, volume, mount=None, container=None, script="exec sleep 9999", **spec):
         container = container or {"volumeMounts": [dict(mount or {}, name="v", mountPath="/v")]}
         code, answer = pods.make(self, name, pods.shell(script, **container), volumes=[dict(volume, name="v")], restartPolicy="Always", **self.of_pods, **spec)

@@ -3,7 +3,7 @@
 import atexit
 import re
 
-from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, of_claim, until
+from e2e.storage.volumes.disks import PODS, Machine, of_claim, until
 from lib import check, done, sh
 
 s = Machine()
@@ -14,12 +14,8 @@ atexit.register(sh, "blockdev", "--setrw", device)
 
 
 def claim(name):
-    here = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [s.name]}]}]}
-    s.must("POST", VOLUMES[:-1], {"metadata": {"name": name}, "spec": {
-        "capacity": {"storage": "100Mi"}, "accessModes": ["ReadWriteOnce"], "nodeAffinity": {"required": here},
-        "local": {"path": device}, "mountOptions": ["nofail", "x-systemd.device-timeout=5"]}})
-    s.claim(name, "100Mi", volumeName=name, storageClassName="")
-    until("bound", lambda: s.must("GET", CLAIMS + name)["status"]["phase"] == "Bound")
+    source = {"local": {"path": device}, "mountOptions": ["nofail", "x-systemd.device-timeout=5"]}
+    s.static_claim(name, "100Mi", source, s.name, storageClassName="")
 
 
 def refusal_after_damage(pod):

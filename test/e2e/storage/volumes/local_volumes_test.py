@@ -7,12 +7,7 @@ s = Machine("--disable", "local-storage")
 
 
 def volume(name, source, node="node-1", **terms):
-    here = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}]}
-    spec = {"capacity": {"storage": "16Mi"}, "accessModes": ["ReadWriteOnce"], "nodeAffinity": {"required": here}, **source, **terms}
-    s.must("POST", VOLUMES[:-1], {"metadata": {"name": name}, "spec": spec})
-    s.claim(name, "16Mi", volumeName=name, **terms)
-    until("bound", lambda: s.must("GET", CLAIMS + name)["status"]["phase"] == "Bound")
-    return of_claim(name)
+    return s.static_claim(name, "16Mi", source, node, **terms)
 
 
 def device(name):
