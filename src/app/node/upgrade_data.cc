@@ -16,6 +16,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/if_present.h"
+#include "lib/os/set_aside.h"
 #include "node/agent/disk_reserve.h"
 #include "store/store/files.h"
 #include "store/store/restore_steps.h"
@@ -126,13 +127,15 @@ Status save_upgrade_data(const Options& options, const Layout& layout, const std
   return sync_data(layout);
 }
 
-upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved) {
+Result<upgrade::ServerData> examine_server_data(const Layout& layout, const std::string& saved) {
   using enum upgrade::ServerData;
-  if (!os::is_present(saved + "/state.db").value_or(true)) return kNotSaved;
-  const auto store = store::check_snapshot(state_file(layout));
+  if (!TRY(os::is_present(saved + "/state.db"))) return kNotSaved;
+  auto store = store::check_snapshot(state_file(layout));
+  const int64_t saved_revision = TRY(store::check_snapshot(saved + "/state.db")).revision;
+  // A lack of memory or file descriptors may have ended since the first attempt.
+  if (!store) store = store::check_snapshot(state_file(layout));
   // A start without a store creates an empty one, and a new mark with it.
-  const int64_t least = std::max(store::RevisionMark::read(state_file(layout)),
-                                 store::check_snapshot(saved + "/state.db").value_or(store::SnapshotInfo()).revision);
+  const int64_t least = std::max(TRY(store::RevisionMark::read(state_file(layout))), saved_revision);
   return store && store->revision >= least ? kIntact : kUnusable;
 }
 
@@ -153,8 +156,9 @@ Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved
   }
   if (damaged.empty()) return false;
   for (const std::string& file : damaged) {
-    if (TRY(os::is_present(root + file))) TRY(copy_data_file(root + file, aside + "/" + file));
     TRY(copy_data_file(saved + "/" + file, root + file + kRollbackSuffix));
+    // An unreadable file can only be renamed.
+    if (!copy_data_file(root + file, aside + "/" + file)) TRY(os::set_aside(root + file));
   }
   TRY(sync_data(layout));
   for (const std::string& file : damaged) TRY(os::rename_file(root + file + kRollbackSuffix, root + file));

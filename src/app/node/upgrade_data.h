@@ -14,7 +14,8 @@ namespace skerry::app {
 
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to);
 
-upgrade::ServerData examine_server_data(const Layout& layout, const std::string& saved);
+// An error if the saved store cannot be read, because then nothing shows that a rollback would help.
+Result<upgrade::ServerData> examine_server_data(const Layout& layout, const std::string& saved);
 // Restores only the malformed keys, certificates and cluster ID, or all if they are gone. Returns whether there were
 // any.
 Result<bool> restore_damaged_keys(const Layout& layout, const std::string& saved, const std::string& aside);

@@ -29,7 +29,7 @@ struct Machine {
   std::function<Health(pid_t)> look{};
   // While nothing runs. Each may be repeated after a crash.
   std::function<Status(const std::string& to)> save_data{};
-  std::function<ServerData(const std::string& saved)> examine_data{};
+  std::function<Result<ServerData>(const std::string& saved)> examine_data{};
   // For an intact store: restores only the damaged key files, and returns whether there were any.
   std::function<Result<bool>(const std::string& from, const std::string& aside)> restore_keys{};
   // Prepares the rollback to the data saved in `from`, and copies the current data to `aside`. Replaces nothing.

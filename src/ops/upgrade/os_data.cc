@@ -36,7 +36,7 @@ Status begin_os_data_rollback(const OsHost& host, const Json& note, WallTime now
   const std::string fallback = os_fallback_message(json::str(note, "osVersion"));
   if (TRY(os::is_present(saved_os_data(host)))) {
     // After a boot, a server may fail to start for many reasons that older data does not cure.
-    if (machine.examine_data(saved_os_data(host)) != ServerData::kUnusable) {
+    if (TRY(machine.examine_data(saved_os_data(host))) != ServerData::kUnusable) {
       TRY(machine.restore_keys(saved_os_data(host), machine.aside_dir()));
       LOG_INFO("upgrade", fallback << "; Skerry keeps its current data");
       return discard_saved_os_data(host);

@@ -130,7 +130,9 @@ class Trial {
       return finish(Phase::kReturned,
                     record_.message + "; rolled back to " + bare_version(record_.from) + ", nothing was lost");
     // The host may lack its address or its encryption keys after a boot, which older data does not cure.
-    if (machine_.examine_data(saved()) == ServerData::kIntact) {
+    const Result<ServerData> data = machine_.examine_data(saved());
+    if (!data) return keep_current_data(why, "The data in " + saved() + " was not restored: " + data.error().message);
+    if (*data == ServerData::kIntact) {
       const Result<bool> has_restored_keys =
           std::exchange(has_checked_keys_, true) ? false : machine_.restore_keys(saved(), machine_.aside_dir());
       if (!has_restored_keys)
@@ -139,15 +141,17 @@ class Trial {
         record_.message += "; damaged key files were restored";
         return;  // The phase stays, so it is tried once more.
       }
-      record_.message += "; " + bare_version(record_.from) + " does not serve either (" + why +
-                         "). Its store is intact, so restoring " + saved() + " would lose writes";
-      LOG_ERROR("upgrade", record_.message);
-      (void)note(Phase::kReturned);
-      return;
+      return keep_current_data(why, "Its store is intact, so restoring " + saved() + " would lose writes");
     }
     record_.message +=
         "; " + bare_version(record_.from) + " could not use the data that the new version left (" + why + ")";
     (void)note(Phase::kRestoring);
+  }
+
+  void keep_current_data(const std::string& failure, const std::string& reason) {
+    record_.message += "; " + bare_version(record_.from) + " does not serve either (" + failure + "). " + reason;
+    LOG_ERROR("upgrade", record_.message);
+    (void)note(Phase::kReturned);
   }
 
   Status restore() {
