@@ -8,7 +8,7 @@
 #include "control/cluster/server_tokens.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "lib/os/checked_file.h"
+#include "lib/os/files.h"
 #include "store/snapshots/shelves.h"
 #include "store/store/plain_copy.h"
 
@@ -56,9 +56,8 @@ crypt::Keyring with_keys_of(const crypt::Keyring& own, const crypt::Keyring& oth
 
 // Empty if the file is missing or damaged. Later snapshots may need the keys in one that is only unreadable.
 Result<std::string> own_encryption_keys(const Layout& layout) {
-  const Result<std::string> text = os::read_checked(encryption_file(layout), 1 << 20);
-  if (!text && text.error().is(Reason::kServiceUnavailable)) return text;  // It is locked.
-  if (text || !text.error().is(Reason::kInternalError)) return text.value_or("");
+  const Result<std::string> text = read_replaceable_secret(encryption_file(layout));
+  if (text || text.error().is(Reason::kServiceUnavailable)) return text;  // The latter means that it is locked.
   return internal_error(text.error().message + ". To use only the snapshot's encryption keys, delete that file");
 }
 

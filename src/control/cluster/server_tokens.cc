@@ -39,9 +39,7 @@ Result<ServerTokens> choose_tokens(const std::string& token, const std::string& 
 }
 
 void restore_missing_tokens(const Layout& layout) {
-  // A restore that sets another cluster's token aside leaves its twin.
-  for (const std::string& file : {layout.token_file(), server_token_file(layout)})
-    if (!os::is_present(file + "-old").value_or(true)) os::restore_if_missing(file);
+  for (const std::string& file : {layout.token_file(), server_token_file(layout)}) os::restore_if_missing(file);
 }
 
 Result<std::string> read_replaceable_secret(const std::string& path) {

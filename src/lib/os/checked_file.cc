@@ -166,8 +166,11 @@ Result<std::string> read_checked(const std::string& path, size_t bound) {
 
 void restore_if_missing(const std::string& path) {
   if (exists(path)) return;
-  const auto copy = intact_copy(read_file(twin_of(path)).value_or(""));
+  const std::string twin = read_file(twin_of(path)).value_or("");
+  const auto copy = intact_copy(twin);
   if (!copy) return;
+  // A file that was set aside (set_aside.h) has kept its inode and its time.
+  if (struct stat old{}; ::stat((path + "-old").c_str(), &old) == 0 && is_unmodified(twin_heading(old), twin)) return;
   if (const Status put = write_checked(path, *copy); !put) LOG_ERROR("disk", put.error().message);
   else LOG_WARN("disk", path << " was missing; its twin has replaced it");
 }

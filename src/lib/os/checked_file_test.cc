@@ -126,6 +126,14 @@ TEST_CASE("checked files: no kind of damage overwrites the twin") {
   os::restore_if_missing(path);
   CHECK(os::read_file(path).value_or("") == "other\n");
 
+  REQUIRE(os::rename_file(path, path + "-old"));
+  os::restore_if_missing(path);
+  CHECK_FALSE(os::exists(path));
+  REQUIRE(os::write_checked(path, "other\n"));
+  REQUIRE(os::remove_file(path));
+  os::restore_if_missing(path);
+  CHECK(os::read_file(path).value_or("") == "other\n");
+
   rot(folder + "/.twins/key", os::read_file(folder + "/.twins/key")->size() * 8 - 2);
   resize(0);
   CHECK(os::read_checked(path).error().is(Reason::kGone));
