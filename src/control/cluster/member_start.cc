@@ -45,13 +45,12 @@ class MemberOpening {
 
   Result<OpenMember> open() {
     if (note_.stage == MemberStage::kResets) {
-      if (auto as_before = open_with(TRY(listen()));
-          as_before && note_.about != kDiverged && finds_majority(*as_before)) {
+      if (std::optional<OpenMember> as_before = TRY(open_beside_majority())) {
         LOG_WARN("server",
                  "cluster-reset is ignored because the cluster has a majority. To remove a member, run `skerry member "
                  "remove`");
         TRY(reach(MemberStage::kMember));
-        return as_before;
+        return std::move(*as_before);
       }
       TRY(reset());
     }
@@ -97,6 +96,14 @@ class MemberOpening {
     return member;
   }
 
+  // Nothing if there is no majority, or if this server cannot be a member any more.
+  Result<std::optional<OpenMember>> open_beside_majority() const {
+    auto member = open_with(TRY(listen()));
+    if (!member) member = open_with(TRY(listen()));  // One failure must not lead to a reset.
+    if (!member || note_.about == kDiverged || !finds_majority(*member)) return std::optional<OpenMember>();
+    return std::optional(std::move(*member));
+  }
+
   Status found() {
     TRY(os::make_dirs(parts_.layout.server_dir() + "/tls", 0700));
     TRY(auth::Authority::load_or_create(peer_authority_path(parts_.layout), "skerry-peer-ca"));
@@ -118,8 +125,8 @@ class MemberOpening {
     return raft::prepare_to_join(options_.raft.dir, {self_.id, cluster});
   }
 
-  Status catch_up(replica::ReplicatedStore& store) {
-    LOG_INFO("server", "joining: waiting for the cluster's objects at " << self_.address);
+  // Waits for as long as there is a leader.
+  bool becomes_current(replica::ReplicatedStore& store) const {
     bool done = false;
     os::wait_interruptibly([&] {
       for (MonoTime heard = parts_.clock.mono(); parts_.clock.mono() - heard < kToHearFromLeader;) {
@@ -131,7 +138,12 @@ class MemberOpening {
         sleep_for(milliseconds(20));
       }
     });
-    if (!done)
+    return done;
+  }
+
+  Status catch_up(replica::ReplicatedStore& store) {
+    LOG_INFO("server", "joining: waiting for the cluster's objects at " << self_.address);
+    if (!becomes_current(store))
       return Error(Reason::kServiceUnavailable,
                    "joining: no contact with the cluster's leader. The servers must reach each other on their "
                    "peer-port, this one at " +
@@ -146,7 +158,10 @@ class MemberOpening {
     raft::Node& node = member.store->node();
     const MonoTime begun = parts_.clock.mono();
     while (node.members().size() > 1) {
-      if (node.leadership().leader != 0) return member.store->barrier().has_value();
+      if (node.leadership().leader != 0) {
+        LOG_INFO("server", "cluster-reset: the cluster has a leader; waiting for its latest writes");
+        return becomes_current(*member.store);
+      }
       const bool alone = member.transport->report().heard.empty();
       if (parts_.clock.mono() - begun > (alone ? kToHearAnybody : kToElect)) break;
       sleep_for(milliseconds(20));

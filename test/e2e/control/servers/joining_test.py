@@ -129,8 +129,13 @@ check(row(a, "c")[-1] != before and has(c, "meanwhile"), "it comes back under it
 
 print("a reset that is not needed")
 c.stop()
+for number in range(8):
+    big = {"metadata": {"name": "big-%d" % number}, "data": {"text": secrets.token_urlsafe(200_000)}}
+    lan.until("it misses a large write", lambda: a.ask("POST", MAPS, big)[0] in (201, 409))
+sh("tc", "-n", lan.switch, "qdisc", "add", "dev", c.plug, "root", "tbf", "rate", "2mbit", "burst", "4k", "latency", "300ms")
 c.run("server", "--cluster-reset")
-check("cluster-reset is ignored" in c.tail(3000) and len(c.members()) == 3 and a.write("still"), "is not made")
+sh("tc", "-n", lan.switch, "qdisc", "del", "dev", c.plug, "root")
+check("cluster-reset is ignored" in c.tail(10000) and len(c.members()) == 3 and a.write("still"), "is not made, although catching up takes long")
 
 print("another address")
 c.stop()
