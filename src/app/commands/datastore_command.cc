@@ -23,7 +23,7 @@ Status show_datastore(const Options& options, const Layout& layout) {
                    "there is no datastore " + state_file(layout) + ". Run this as root on a server, or set --data-dir");
     print_fact("store:", is_member(layout) ? "raft (skerry member list)" : "sqlite");
     print_fact("file:", state_file(layout));
-    if (const int64_t last = store::RevisionMark::read(state_file(layout)))
+    if (const int64_t last = TRY(store::RevisionMark::read(state_file(layout))))
       print_fact("revision:", std::to_string(last));
     return {};
   }

@@ -76,7 +76,7 @@ class Move {
     const bool resumes = !step_.empty() && look.state.closed.starts_with("cluster " + cluster_ + " has moved");
     if (!look.state.closed.empty() && !resumes)
       return Error(Reason::kConflict, "the store in etcd is closed: " + look.state.closed);
-    if (look.state.id.empty() || look.revision() < store::RevisionMark::read(etcd_mark_path(layout_)))
+    if (look.state.id.empty() || look.revision() < TRY(store::RevisionMark::read(etcd_mark_path(layout_))))
       return Error(Reason::kGone,
                    "etcd has lost acknowledged writes: start the server and follow the advice in its log");
     TRY(reach("shuts"));
@@ -84,6 +84,7 @@ class Move {
       if (shut.error().is(Reason::kConflict) && !resumes) TRY(reach(""));
       return shut;
     }
+    TRY(load_keys_from_etcd(*source, parts_.options, layout_));
     TRY(source->save(copy_, {}));
     return {};
   }

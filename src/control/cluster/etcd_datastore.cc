@@ -132,20 +132,34 @@ Status join_by_keys_record(const DatastoreParts& parts, const std::string& recor
   return keep_shared_files(parts.layout, shared);
 }
 
-// They may have been changed while this server was away. If it missed that, it would write its own over them in etcd.
-Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& record) {
-  if (record.starts_with(auth::sha256_hex(json::dump(own_keys(parts.options, parts.layout).value_or(Json())))))
-    return {};
-  const std::string file = encryption_file(parts.layout), old = TRY(read_replaceable_secret(file));
-  const std::string secret(trim(TRY(read_replaceable_secret(server_token_file(parts.layout)))));
-  const std::string keys = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
-  if (keys.empty() || keys == old) return {};
-  LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
-  if (!old.empty()) TRY(os::write_file_atomic(file + "-old", old, 0600));
-  return os::write_file_atomic(file, keys, 0600);
+// The cluster's encryption keys if they differ from this server's, and otherwise an empty string.
+Result<std::string> changed_encryption_keys(etcd::Keyspace& keys, const ClusterOptions& options, const Layout& layout) {
+  const std::string record = TRY(keys_record(keys));
+  if (record.empty() || record.starts_with(auth::sha256_hex(json::dump(own_keys(options, layout).value_or(Json())))))
+    return "";
+  const std::string secret(trim(TRY(read_replaceable_secret(server_token_file(layout)))));
+  const std::string text = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
+  return text == TRY(read_replaceable_secret(encryption_file(layout))) ? "" : text;
+}
+
+Status check_no_server_runs(const etcd::Look& look) {
+  std::vector<std::string> running;
+  for (const etcd::Entry& server : look.servers) running.push_back(server.key);
+  if (running.empty()) return {};
+  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
+                                      ". Stop them first (a killed server stays listed for a few seconds)");
 }
 
 }  // namespace
+
+Status load_keys_from_etcd(etcd::Keyspace& keys, const ClusterOptions& options, const Layout& layout) {
+  const std::string text = TRY(changed_encryption_keys(keys, options, layout));
+  if (text.empty()) return {};
+  LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
+  const std::string file = encryption_file(layout), old = TRY(read_replaceable_secret(file));
+  if (!old.empty()) TRY(os::write_file_atomic(file + "-old", old, 0600));
+  return os::write_file_atomic(file, text, 0600);
+}
 
 Result<Json> given_etcd_settings(const ClusterOptions& options, const std::string& endpoints) {
   Json settings;
@@ -195,10 +209,11 @@ Status prepare_etcd(const DatastoreParts& parts) {
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(parts.options, layout))));
   std::string record = TRY(keys_record(*keys));
   if (has_cluster_keys(layout)) {
-    if (!record.empty()) TRY(take_keys_of_secrets(parts, record));
+    // Otherwise this server would write its older keys over those in etcd.
+    TRY(load_keys_from_etcd(*keys, parts.options, layout));
   } else if (!parts.options.server.empty()) {
     TRY(fetch_shared_files(parts));
-  } else if (store::RevisionMark::read(etcd_mark_path(layout)) == 0) {
+  } else if (TRY(store::RevisionMark::read(etcd_mark_path(layout))) == 0) {
     // The first server may be starting just now.
     if (record.empty() && !TRY(keys->look()).servers.empty())
       os::wait_interruptibly([&] {
@@ -253,7 +268,10 @@ Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const
   if (const std::string closed = TRY(keys->look()).state.closed; !closed.empty())
     return Error(Reason::kConflict, "the store in etcd is closed: " + closed);
   TRY(keys->save(to, files));
-  return {};
+  if (TRY(changed_encryption_keys(*keys, options, layout)).empty()) return {};
+  return Error(Reason::kConflict,
+               "the cluster's encryption keys have changed, so this server's cannot decrypt a snapshot. Start this "
+               "server, which loads the new keys, and try again");
 }
 
 Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& layout) {
@@ -262,11 +280,7 @@ Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& lay
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   const etcd::Look look = TRY(keys->look());
   if (look.state.id.empty()) TRY(keys->check_vacant());
-  std::vector<std::string> running;
-  for (const etcd::Entry& server : look.servers) running.push_back(server.key);
-  if (running.empty()) return {};
-  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
-                                      ". Stop them first (a killed server stays listed for a few seconds)");
+  return check_no_server_runs(look);
 }
 
 Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen,
@@ -274,12 +288,12 @@ Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const
   const Json settings = TRY(etcd_settings(options, layout));
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
-  if (const etcd::Look look = TRY(keys->look());
-      !look.state.id.empty() && look.state.closed.empty() && look.servers.empty()) {
+  if (const etcd::Look look = TRY(keys->look()); !look.state.id.empty() && look.state.closed.empty()) {
+    TRY(check_no_server_runs(look));
     TRY(os::free_old_name(state_file(layout)));
     TRY(keys->save(state_file(layout) + "-old", {}));
   }
-  seen = std::max(seen, store::RevisionMark::read(etcd_mark_path(layout)));
+  seen = std::max(seen, TRY(store::RevisionMark::read(etcd_mark_path(layout))));
   TRY(keys->load(snapshot, seen, kClosedForRestore, {{kRestoreNoteKey, name}}));
   return keep_etcd_settings(layout, settings);
 }

@@ -30,12 +30,14 @@ Result<std::unique_ptr<etcd::Keyspace>> reach_etcd(const Json& settings);
 Status prepare_etcd(const DatastoreParts& parts);
 Result<std::unique_ptr<store::Store>> open_etcd(const DatastoreParts& parts, const store::Cipher* cipher,
                                                 int64_t limit_bytes);
+// Adopts the encryption keys that another server has changed meanwhile. This server must not be serving.
+Status load_keys_from_etcd(etcd::Keyspace& keys, const ClusterOptions& options, const Layout& layout);
 // Once this server has all the cluster's files.
 Status share_keys_in_etcd(const ClusterOptions& options, const Layout& layout);
 // Before the keys of Secrets become `text`. Conflict while another server runs, which could not read with them.
 Status change_keys_in_etcd(const ClusterOptions& options, const Layout& layout, const std::string& text);
 
-// In place of store::save_snapshot().
+// In place of store::save_snapshot(). Conflict if this server has outdated encryption keys.
 Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const std::string& to, const Files& files);
 
 // The steps of a restore. No server may run. Loading keeps what it replaces as "<state_file>-old", and leaves the store

@@ -113,7 +113,10 @@ void Snapshots::before_upgrade(const std::string& build) const {
   struct stat st;
   const bool in_etcd = os::exists(etcd_settings_file(layout_));
   if (keep.count > 0 && (in_etcd || (::stat(state_file(layout_).c_str(), &st) == 0 && st.st_size > 0))) {
-    const auto saved = save("upgrade");
+    const auto saved = [&]() -> Result<backup::SnapshotFile> {
+      if (in_etcd) TRY(load_keys_from_etcd(*TRY(reach_etcd(TRY(etcd_settings(options_, layout_)))), options_, layout_));
+      return save("upgrade");
+    }();
     if (saved) LOG_INFO("server", "snapshot " << saved->name << " taken");
     else LOG_WARN("server", "no snapshot was taken: " << saved.error().message);
     if (saved) (void)folder_.prune(cluster(), keep);  // the keeper tries again, and tells

@@ -27,7 +27,7 @@ Error is_closed(const State& state) {
 Status EtcdStore::open() {
   Look look = TRY(keys_.look());
   if (!look.state.closed.empty()) return is_closed(look.state);
-  const int64_t marked = store::RevisionMark::read(options_.mark_path);
+  const int64_t marked = TRY(store::RevisionMark::read(options_.mark_path));
   if (look.state.id.empty() && options_.only_existing)
     return Error(Reason::kGone, "etcd has no store below " + keys_.names.all + ", but this server has had a cluster");
   if (look.revision() < marked || look.state.id.empty()) {

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <random>
 
+#include "lib/base/testing/unreadable.h"
 #include "lib/sqlite/sqlite.h"
 #include "store/store/revision_mark.h"
 #include "store/store/snapshots.h"
@@ -87,6 +88,16 @@ TEST_CASE("store: a lost or cut log, and an empty file, are noticed and not open
     fs::remove(after.db() + "-wal");
   }));
   CHECK_FALSE(opens([&] { fs::remove(after.db()); }));
+
+  copy_files(place.db(), after.db());
+  {
+    const test_support::Unreadable fault(after.db() + "-last");
+    const auto refused = try_open(after.db());
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().message.ends_with("delete that file"));
+    fs::remove(after.db() + "-last");
+    CHECK(try_open(after.db()));
+  }
 
   copy_files(place.db(), after.db());
   fs::resize_file(after.db() + "-wal", fs::file_size(after.db() + "-wal") / 2);

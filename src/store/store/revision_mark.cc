@@ -19,18 +19,25 @@ constexpr size_t kMarkText = sizeof "skerry store, last revision " - 1, kMarkSiz
 
 std::string mark_file(const std::string& path) { return path + "-last"; }
 
+Error unreadable_mark(const std::string& path, int error) {
+  return internal_error(errno_error("read " + mark_file(path), error).message +
+                        ". To continue without checking whether writes were lost, delete that file");
+}
+
 }  // namespace
 
 RevisionMark::~RevisionMark() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-int64_t RevisionMark::read(const std::string& path) {
+Result<int64_t> RevisionMark::read(const std::string& path) {
   int fd = ::open(mark_file(path).c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return 0;
+  if (fd < 0) return errno == ENOENT || errno == ENOTDIR ? Result<int64_t>(0) : unreadable_mark(path, errno);
   char line[kMarkSize + 1] = {};
   const ssize_t got = ::pread(fd, line, kMarkSize, 0);
+  const int error = errno;
   ::close(fd);
+  if (got < 0) return unreadable_mark(path, error);
   if (got != static_cast<ssize_t>(kMarkSize) || std::memcmp(line, kMarkLine, kMarkText) != 0) return 0;
   return std::strtoll(line + kMarkText, nullptr, 10);
 }

@@ -20,8 +20,8 @@ class RevisionMark {
   RevisionMark& operator=(const RevisionMark&) = delete;
   ~RevisionMark();
 
-  // What the file beside the store `path` says; 0 if there is none or it cannot be read.
-  static int64_t read(const std::string& path);
+  // What the file beside the store `path` says; 0 if it is missing or malformed.
+  static Result<int64_t> read(const std::string& path);
   // Forgets it, durably: whatever stands there next is right.
   static Status remove(const std::string& path);
 

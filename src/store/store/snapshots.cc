@@ -303,7 +303,7 @@ Status rewind_snapshot(const std::string& path, int64_t revision) {
 
 Status prepare_restore(const std::string& draft, const std::string& path, int64_t seen) {
   // Ahead of what the store that is replaced has given out, if it can still tell.
-  int64_t ahead = std::max(seen, RevisionMark::read(path));
+  int64_t ahead = std::max(seen, RevisionMark::read(path).value_or(0));
   if (auto db = Database::open(path, SQLITE_OPEN_READONLY))
     ahead = std::max({ahead, db->number("SELECT value FROM meta WHERE name='bound'").value_or(0),
                       revision_of(db->number("SELECT max(id) FROM log").value_or(0))});

@@ -142,7 +142,7 @@ Result<Database> SqliteStore::open_database(int cache_kib) const {
 
 Status SqliteStore::open() {
   lock_ = TRY(FileLock::acquire(options_.path));
-  const int64_t marked = RevisionMark::read(options_.path);
+  const int64_t marked = TRY(RevisionMark::read(options_.path));
   // Before SQLite sees it: to an empty file it would make a new store.
   struct stat st;
   if (marked > 0 && !options_.accept_loss && (::stat(options_.path.c_str(), &st) != 0 || st.st_size == 0))

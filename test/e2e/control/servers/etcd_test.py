@@ -38,6 +38,8 @@ check(works(b, "after-a"), "the controllers move to the other server")
 before = etcd.everything()[b"/skerry/data/registry/secrets/default/s"]
 lan.until("alone it changes the keys", lambda: b.skerry("secrets-encrypt", "rotate-keys").returncode == 0)
 lan.until("and encrypts anew", lambda: etcd.everything()[b"/skerry/data/registry/secrets/default/s"] != before)
+check("Start this server" in a.skerry("snapshot", "save", "early").stderr and "early" not in a.skerry("snapshot", "list").stdout,
+      "a stopped server takes no snapshot that its keys cannot decrypt")
 with unreadable(Path(a.data, "server/server-token")):
     check("server-token" in refusal(a), "a server that cannot compare its keys with etcd's does not start with older ones")
 with open(a.data + "/server/version", "w") as f:
