@@ -23,6 +23,14 @@ replication::Reports answers_to_restore(const Json& volume, const replication::R
   return reports;
 }
 
+// Such a copy still has its data, but cannot tell whether the volume continued on it after the restored record.
+bool has_copy_without_state(const replication::Reports& answers, const replication::Record& record) {
+  return std::ranges::any_of(answers, [&](const auto& entry) {
+    const replication::Copy& copy = *record.find(entry.first);
+    return copy.in_sync && !entry.second.is_blank && !entry.second.id.empty() && entry.second.id != copy.id;
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> awaited_copies(const Json& volume, const replication::Record& record) {
@@ -66,8 +74,9 @@ Json confirm_restored_record(Json volume, replication::Record record, RestoreWai
   // A node of an earlier version cannot set its copy aside, so it must still see that the record is older than its own.
   const replication::Reports reports = replication::reports_of(volume);
   const bool skips = std::ranges::all_of(awaited, [&](const std::string& node) { return reports.contains(node); });
-  if (!awaited.empty()) {
-    if (wait == RestoreWait::kLeftToNodes) return volume;
+  if (!awaited.empty() && wait == RestoreWait::kLeftToNodes) return volume;
+  // The new lineage makes those copies set their data aside.
+  if (!awaited.empty() || has_copy_without_state(answers, record)) {
     record.revoke_primary();
     if (skips) record.term += kTermsSkipped;
     ++record.lineage;

@@ -108,6 +108,14 @@ TEST_CASE("synchronous volumes: a restored record waits for each copy that may k
   CHECK(api::replication::record_of(confirm_restored_record(volume, record, RestoreWait::kLeftToNodes)).value() ==
         record);
   CHECK(api::replication::record_of(confirm_restored_record(volume, record, RestoreWait::kLossAccepted))->lineage == 1);
+
+  const auto lineage_after = [&](const api::replication::Report& of_a) {
+    api::replication::set_reports(volume, {{"a", of_a}, {"b", answer}, {"c", answer}});
+    return api::replication::record_of(confirm_restored_record(volume, record, RestoreWait::kContinues))->lineage;
+  };
+  CHECK(lineage_after(answer) == 0);
+  CHECK(lineage_after({.id = "wiped", .is_blank = true, .restored = "1000", .record = record}) == 0);
+  CHECK(lineage_after({.id = "lost its state", .restored = "1000", .record = record}) == 1);
 }
 
 TEST_CASE("synchronous volumes: the server changes a record only where that loses no data") {
