@@ -259,8 +259,15 @@ Status FileDisk::sync() { return ::fdatasync(data_.get()) == 0 ? Status() : data
 
 Status FileDisk::read_checksums(uint64_t first_block, std::span<uint32_t> out) {
   std::ranges::fill(out, 0);  // The file ends after the last one that was written.
-  if (::pread(checksums_.get(), out.data(), out.size_bytes(), static_cast<off_t>(first_block * sizeof(uint32_t))) < 0)
-    return errno_error("read " + directory_.path_of(File::kChecksums), errno);
+  // A read also ends early before an unreadable page.
+  std::span<std::byte> rest = std::as_writable_bytes(out);
+  for (auto offset = static_cast<off_t>(first_block * sizeof(uint32_t)); !rest.empty();) {
+    const ssize_t got = ::pread(checksums_.get(), rest.data(), rest.size(), offset);
+    if (got < 0) return errno_error("read " + directory_.path_of(File::kChecksums), errno);
+    if (got == 0) break;
+    rest = rest.subspan(static_cast<size_t>(got));
+    offset += got;
+  }
   for (uint32_t& checksum : out) checksum = le32toh(checksum);
   return {};
 }

@@ -261,10 +261,12 @@ bool Replica::admits(LinkId link, const Message& hello) {
 api::replication::Report Replica::report() const {
   const CopyState& state = copy_.state();
   api::replication::Report report{.id = parts_.id};
+  // Also of a secondary, so that the damage stays known when it is promoted.
+  if (record().primary == parts_.node || record().is_in_sync(parts_.node))
+    report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
   if (record().primary == parts_.node) {
     report.scrubbed_at = state.scrub.completed_at;
     report.repaired_blocks = static_cast<int64_t>(state.scrub.repaired_blocks);
-    report.damaged_blocks = static_cast<int64_t>(state.scrub.damaged_blocks);
     if (primary_) report.has_writes = primary_->answers();
   } else if (record().formatted && (!record().is_in_sync(parts_.node) || record().find(parts_.node)->id != parts_.id)) {
     report.in_sync_version = state.in_sync_version;

@@ -1,6 +1,7 @@
 #include "node/replication/set_aside.h"
 
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 
 namespace skerry::replication {
 namespace {
@@ -24,19 +25,18 @@ Status set_copy_aside(const std::string& directory, WallTime now) {
   return os::sync_directory(copies_root_of(directory));
 }
 
-std::vector<std::string> copies_set_aside(const std::string& directory) {
+Result<std::vector<std::string>> copies_set_aside(const std::string& directory) {
   const std::string root = set_aside_root_of(directory);
   std::vector<std::string> paths;
-  for (const std::string& name : os::list_directory(root).value_or(std::vector<std::string>()))
+  for (const std::string& name : TRY(os::list_if_present(root)))
     if (name.starts_with(set_aside_prefix_of(directory))) paths.push_back(root + name);
   return paths;
 }
 
-std::map<std::string, std::string> volumes_set_aside(const std::string& root) {
+Result<std::map<std::string, std::string>> volumes_set_aside(const std::string& root) {
   const std::string aside = set_aside_root_of(root + "/");
   std::map<std::string, std::string> paths;
-  for (const std::string& name : os::list_directory(aside).value_or(std::vector<std::string>()))
-    paths[name.substr(0, name.find('_'))] = aside + name;
+  for (const std::string& name : TRY(os::list_if_present(aside))) paths[name.substr(0, name.find('_'))] = aside + name;
   return paths;
 }
 

@@ -13,9 +13,9 @@ namespace skerry::replication {
 // Renames a copy's directory to "set_aside/<volume>_<Unix time>" beside it. No volume's name has an underscore.
 Status set_copy_aside(const std::string& directory, WallTime now);
 // The paths of the copies that had this directory.
-std::vector<std::string> copies_set_aside(const std::string& directory);
+Result<std::vector<std::string>> copies_set_aside(const std::string& directory);
 // One path for each volume that has such copies, by its name. `root` contains the directories of all copies.
-std::map<std::string, std::string> volumes_set_aside(const std::string& root);
+Result<std::map<std::string, std::string>> volumes_set_aside(const std::string& root);
 
 // Where a copy keeps single blocks that were overwritten without proof. Each is at its offset in the first of the
 // sparse files 1.img, 2.img and so on that had no other block there.

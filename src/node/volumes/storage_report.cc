@@ -42,11 +42,11 @@ std::string snapshot_inventory(const std::string& directory) {
 }
 
 // Null if there is none.
-Json orphaned_copy_on(const Json& node, const std::string& root) {
-  for (const auto& [volume, path] : replication::volumes_set_aside(root))
+Result<Json> orphaned_copy_on(const Json& node, const std::string& root) {
+  for (const auto& [volume, path] : TRY(replication::volumes_set_aside(root)))
     if (!json::find(node, {"metadata", "annotations"}).contains(std::string(api::replication::kHasCopy) + volume))
-      return node_storage::printable_cause(path);
-  return nullptr;
+      return Json(node_storage::printable_cause(path));
+  return Json();
 }
 
 // Only those that the node has itself. It may be null.
@@ -118,9 +118,9 @@ Json StorageReport::changed_volume_annotations(const Json& node) {
   if (!saved) LOG_WARN("volumes", "cannot record that a volume was replaced: " << saved.error().message);
   Json changes = changed_swap_annotations(node, swaps);
   changes.update(inventory.changed_annotations(node));
-  if (const Json orphan = orphaned_copy_on(node, synchronous_directory_of(options_));
-      orphan != json::find(node, {"metadata", "annotations", node_storage::kOrphanedCopy}))
-    changes[node_storage::kOrphanedCopy] = orphan;
+  if (const Result<Json> orphan = orphaned_copy_on(node, synchronous_directory_of(options_));
+      orphan && *orphan != json::find(node, {"metadata", "annotations", node_storage::kOrphanedCopy}))
+    changes[node_storage::kOrphanedCopy] = *orphan;
   return changes;
 }
 

@@ -129,8 +129,9 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   if (polls) compared_.lock()->erase(key);
   const Status done = sync(key);
   const bool is_waiting = is_removal_pending(key);
-  const bool has_set_aside = !replication::copies_set_aside(directory_of(key)).empty() ||
-                             exists(replication::replaced_blocks_directory(directory_of(key)));
+  const auto set_aside = replication::copies_set_aside(directory_of(key));
+  const bool has_set_aside =
+      !set_aside || !set_aside->empty() || exists(replication::replaced_blocks_directory(directory_of(key)));
   auto retries = retries_.lock();
   if (done) {
     retries->erase(key);
@@ -225,7 +226,9 @@ api::replication::Report SynchronousCopies::report_for(const Json& volume,
                                                        const replication::ProcessState* state) const {
   api::replication::Report report = state != nullptr ? state->report : api::replication::Report();
   const std::string directory = directory_of(json::str(volume, {"metadata", "name"}));
-  report.set_aside = replication::copies_set_aside(directory);
+  auto set_aside = replication::copies_set_aside(directory);
+  report.set_aside =
+      set_aside ? std::move(*set_aside) : api::replication::reports_of(volume)[parts_.options.node_name].set_aside;
   if (std::string saved = replication::replaced_blocks_directory(directory); exists(saved))
     report.replaced_blocks = std::move(saved);
   if (state != nullptr || !exists(directory)) report.restored = api::replication::restore_of(volume);
@@ -287,12 +290,13 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record, const a
   TRY(swaps.forget(volume));
   if (is_deleted) TRY(remove_temporary_images(storage_directory_of(parts_.options), name));
   // The entry stays for as long as it has something to report.
-  const bool has_report = !replication::copies_set_aside(directory).empty() && !is_deleted;
+  const std::vector<std::string> set_aside = TRY(replication::copies_set_aside(directory));
+  const bool has_report = !set_aside.empty() && !is_deleted;
   if (has_report || !api::replication::restore_of(volume).empty()) {
     TRY(store_report(volume, nullptr));
     return {};
   }
-  for (const std::string& path : replication::copies_set_aside(directory))
+  for (const std::string& path : set_aside)
     LOG_WARN("volumes", name << " is deleted, but a copy that was set aside stays in " << path);
   std::erase_if(record.copies, [&](const auto& copy) { return copy.node == parts_.options.node_name; });
   ++record.version;
