@@ -77,6 +77,20 @@ TEST_CASE("volumes: only for root are programs set-id, and nothing is unpacked o
   }
 }
 
+TEST_CASE("volumes: a layer's whiteouts keep their modes") {
+  const Scene from, to;
+  for (const auto& [name, mode] : {std::pair{"of-runtime", 0600}, {"of-image", 0644}}) {
+    REQUIRE(::mknodat(from.root.get(), name, S_IFCHR, 0) == 0);
+    REQUIRE(::fchmodat(from.root.get(), name, static_cast<mode_t>(mode), 0) == 0);
+  }
+  std::string tar;
+  REQUIRE(pack_volume(
+      from.root.get(), 100'000, [&](std::string_view bytes) { return tar += bytes, Status(); }, true));
+  REQUIRE(unpack_volume(archive::text_source(tar), to.root.get(), {100'000, true, true}));
+  CHECK(to.about("volume/of-runtime").st_mode == (S_IFCHR | 0600));
+  CHECK(to.about("volume/of-image").st_mode == (S_IFCHR | 0644));
+}
+
 TEST_CASE("volumes: packing follows no link and opens no pipe; an archive that is cut is noticed") {
   const Scene from, to, cut;
   REQUIRE(from.unpack({{.name = "up", .link = "..", .type = archive::TarEntry::kSymlink},

@@ -33,7 +33,11 @@ class Packer {
     if (depth == 0) device_ = st.st_dev;
     if (S_ISSOCK(st.st_mode)) return {};
     if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0)
-      return put(archive::tar_header({.name = name, .type = archive::TarEntry::kCharDevice}));
+      return put(archive::tar_header({.name = name,
+                                      .type = archive::TarEntry::kCharDevice,
+                                      .mode = st.st_mode & 07777,
+                                      .uid = st.st_uid,
+                                      .gid = st.st_gid}));
     // On some file systems a file may have a device of its own, but no folder.
     if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode) || (S_ISDIR(st.st_mode) && st.st_dev != device_)) {
       ++left_out;

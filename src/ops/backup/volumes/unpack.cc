@@ -68,8 +68,7 @@ class Unpacker {
     const Place place = TRY(place_of(item.name));
     const int folder = place.folder.get();
     const char* name = place.name.c_str();
-    // The layer's checksums include the mode that the runtime gives a whiteout.
-    if (is_whiteout) return done(::mknodat(folder, name, S_IFCHR | 0600, 0), "mknod");
+    if (is_whiteout) return make_whiteout(folder, name, item);
     if (item.type == archive::TarEntry::kHardLink) {
       const Place first = TRY(place_of(item.link));
       return done(::linkat(first.folder.get(), first.name.c_str(), folder, name, 0), "link");
@@ -94,6 +93,13 @@ class Unpacker {
     if (file) TRY(give_rights(file.get(), item));
     const timespec time{static_cast<time_t>(item.time_s), static_cast<long>(item.time_ns)}, times[] = {time, time};
     return done(::utimensat(folder, name, times, AT_SYMLINK_NOFOLLOW), "set its time");
+  }
+
+  // A layer's checksums include the mode and the owner.
+  Status make_whiteout(int folder, const char* name, const archive::TarEntry& item) {
+    TRY(done(::mknodat(folder, name, S_IFCHR, 0), "mknod"));
+    TRY(done(::fchownat(folder, name, static_cast<uid_t>(item.uid), static_cast<gid_t>(item.gid), 0), "chown"));
+    return done(::fchmodat(folder, name, item.mode, 0), "chmod");
   }
 
   Status fill(int file, int64_t size) {
