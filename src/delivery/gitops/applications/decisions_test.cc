@@ -196,5 +196,24 @@ TEST_CASE("difference: ignored fields are as they are found") {
   CHECK(json::dump(wanted) == R"({"a":2,"c":1,"kind":"A","list":[{"k":2},{"k":1}]})");
 }
 
+TEST_CASE("difference: an ignored field stays with its item when the list changes") {
+  const auto result = [](const char* wanted_items, const char* live_items, const char* path) {
+    Json wanted = flow_map(std::string("kind: A, list: ") + wanted_items);
+    leave_to_others(wanted, flow_map(std::string("list: ") + live_items),
+                    flow_map(std::string("rules: [{paths: ['") + path + "']}]")["rules"]);
+    return wanted["list"];
+  };
+  const auto list = [](const char* items) { return flow_map(std::string("list: ") + items)["list"]; };
+  CHECK(result("[{name: app, k: 1}]", "[{name: proxy, k: 2}, {name: app, k: 3}]", "/list/*/k") ==
+        list("[{name: app, k: 3}]"));
+  CHECK(result("[{name: new, k: 1}, {name: app, k: 2}]", "[{name: app, k: 3}]", "/list/*/k") ==
+        list("[{name: new, k: 1}, {name: app, k: 3}]"));
+  CHECK(result("[{name: new, k: 1}, {name: app, k: 2}]", "[{name: app, k: 3}]", "/list/0/k") ==
+        list("[{name: new, k: 1}, {name: app, k: 2}]"));
+  CHECK(result("[{name: v, mountPath: b, k: 1}]", "[{name: v, mountPath: a, k: 2}, {name: v, mountPath: b, k: 3}]",
+               "/list/*/k") == list("[{name: v, mountPath: b, k: 3}]"));
+  CHECK(result("[{name: a}]", "[{name: b}]", "/list/0/name") == list("[{name: b}]"));
+}
+
 }  // namespace
 }  // namespace skerry::gitops

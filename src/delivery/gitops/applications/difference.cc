@@ -2,6 +2,7 @@
 
 #include <fnmatch.h>
 #include <algorithm>
+#include <set>
 
 #include "delivery/gitops/applications/names.h"
 #include "delivery/render/flux_options.h"
@@ -42,14 +43,37 @@ void collect_fields(const Json& live, const Json& wanted, const std::string& pat
   }
 }
 
+bool identifies_items(const char* field, const Json& list) {
+  std::set<Json> values;
+  return std::ranges::all_of(list, [&](const Json& item) {
+    const Json& value = json::find(item, field);
+    return !value.is_null() && values.insert(value).second;
+  });
+}
+
+// The field by which the items of two lists correspond, or null if only their positions tell. The field that is being
+// ignored cannot serve, because it may differ.
+const char* key_of_items(const Json& wanted, const Json& live, std::string_view ignored) {
+  for (const char* field : {"name", "mountPath", "containerPort", "port"})
+    if (ignored != pointer_step(field) && identifies_items(field, wanted) && identifies_items(field, live))
+      return field;
+  return nullptr;
+}
+
 // What `wanted` does not have is left alone anyway. A step "*" is every member.
 void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
   if (pointer.empty()) wanted = live;
   if (pointer.empty() || !wanted.is_structured()) return;
   const std::string_view step = pointer.substr(0, pointer.find('/', 1)), rest = pointer.substr(step.size());
   if (wanted.is_array()) {
-    for (size_t i = 0; i < std::min(wanted.size(), json::array_or_empty(live).size()); ++i)
-      if (step == "/*" || step.substr(1) == std::to_string(i)) take_live_value(wanted[i], live[i], rest);
+    const Json& items = json::array_or_empty(live);
+    const char* key = key_of_items(wanted, items, rest);
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      if (step != "/*" && step.substr(1) != std::to_string(i)) continue;
+      const auto corresponds = [&](size_t j) { return key == nullptr ? j == i : items[j][key] == wanted[i][key]; };
+      for (size_t j = 0; j < items.size(); ++j)
+        if (corresponds(j)) take_live_value(wanted[i], items[j], rest);
+    }
     return;
   }
   for (auto it = wanted.begin(); it != wanted.end();) {
