@@ -9,7 +9,6 @@
 #include "delivery/render/objects.h"
 #include "delivery/render/original.h"
 #include "delivery/render/rancher_fleet.h"
-#include "delivery/render/random_jobs.h"
 #include "delivery/render/variables.h"
 #include "lib/base/strings.h"
 #include "lib/tree/tree.h"
@@ -122,13 +121,7 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
 }
 
 Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
-  Rendered out = TRY(render_around_submodules(render_strictly, files, recipe, cluster));
-  if (out.repeatable || cluster.seed.empty() || !has_job_or_pod(out)) return out;
-  Cluster reseeded = cluster;
-  reseeded.seed += " of job names";
-  reseeded.describes_release = false;
-  rename_random_jobs(out, TRY(render_around_submodules(render_strictly, files, recipe, reseeded)), cluster);
-  return out;
+  return render_around_submodules(render_strictly, files, recipe, cluster);
 }
 
 }  // namespace skerry::render

@@ -426,7 +426,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Trial tried = try_to_apply(out.live, owners, trial, rules, secretive);
   Result<Json>& would_be = tried.would_be;
   if (!would_be) {
-    if (!would_be.error().is(Reason::kInvalid) || !may_replace(wanted, out.live)) return would_be.error();
+    const bool is_replaceable = may_replace(wanted, out.live) || (item.has_random_name && owns(out.live));
+    if (!would_be.error().is(Reason::kInvalid) || !is_replaceable) return would_be.error();
     TRY(try_to_create(item.object(), secretive));
     out.verdict = Comparison::kToReplace;
     if (mend) TRY(remove(out.live));

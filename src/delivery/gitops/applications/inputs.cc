@@ -55,6 +55,14 @@ Result<Json> values_from(const ReadObject& read, const std::string& ns, const Js
   return Error(Reason::kInvalid, id.text() + ", key " + key + ": " + why);
 }
 
+// `reseeded`: the objects of the same rendering with another seed.
+void mark_random_names(Release& release, const std::vector<Json>& reseeded) {
+  std::set<std::string> stable;
+  for (const Json& object : reseeded) stable.insert(ObjectId::of(object).key());
+  for (Release::Item& item : release.items)
+    item.has_random_name = runs_to_completion(item.id) && !stable.contains(item.id.key());
+}
+
 }  // namespace
 
 Result<Inputs> Inputs::gather(Account& account, const Json& application) {
@@ -162,6 +170,10 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   if (const Json& project = json::find(recipe.argo_cd, "project"); !project.is_null())
     TRY(enforce_project(project, rendered->objects, catalog));
   Release release = TRY(Release::of(std::move(rendered->objects)));
+  if (!rendered->repeatable && std::ranges::any_of(release.items, runs_to_completion, &Release::Item::id)) {
+    cluster.seed += " of names";
+    mark_random_names(release, TRY(renderer.render(files, recipe, cluster, secret_values)).objects);
+  }
   release.files = std::move(rendered->files);
   if (has_fetched) release.files.emplace_back(kRemoteVersionsFile);
   release.secretive = saw_secrets || rendered->has_encrypted;

@@ -75,6 +75,9 @@ bool ApplicationPass::must_delete_earlier_hook(const Json& object, const Json& l
             (is_immutable() && account_.try_to_create(object, /*secretive=*/true)));
   if (rules_.reruns_completed_hooks || hook_is_replaced(object, rules_) || hook_is_removed(object, true, rules_))
     return true;
+  if (const Release::Item* item = current_ ? item_with_id(*current_, ObjectId::of(live)) : nullptr;
+      item != nullptr && item->has_random_name)
+    return true;
   return health_of_hook(live).state != Health::kHealthy || is_immutable();
 }
 

@@ -34,22 +34,25 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
     const std::string digest = shared_.releases.digest(item.text);
     const bool is_added = !record_.jobs.is_inherited(digest) && !before.contains(digest) && occasion != "rollback";
     if (stays_skipped(item, occasion) || (undoes_move && record_.jobs.find(digest))) record_.jobs.skip(digest);
-    else if (is_added || rules_.reruns_jobs != ToolRules::Rerun::kNever ||
+    else if (is_added || (item.has_random_name && occasion == "upgrade") ||
+             rules_.reruns_jobs != ToolRules::Rerun::kNever ||
              (occasion == "install" && record_.jobs.is_skipped(digest)))
       record_.jobs.forget(digest);
   }
 }
 
-// Before a run of `next` begins. Argo CD runs a Job with Force and Replace at every sync. One that is still running is
-// not cut short.
+// Before a run of `next` begins. A Job with a random name runs in every upgrade, and in Argo CD so does one with Force
+// and Replace. One that is still running is not cut short.
 Status ApplicationPass::choose_job_rules(const Release& next, const std::string& occasion, const Json& helm_release) {
   std::vector<std::string> replaced;
   for (const Release::Item& item : next.items) {
-    if (rules_.name != "ArgoCD" || occasion != "upgrade" || !is_ordinary_job(item)) continue;
+    if (occasion != "upgrade" || !is_ordinary_job(item)) continue;
     const Json job = item.object();
-    if (!has_sync_option(job, "Force=true") || !has_sync_option(job, "Replace=true")) continue;
+    const bool is_forced =
+        rules_.name == "ArgoCD" && has_sync_option(job, "Force=true") && has_sync_option(job, "Replace=true");
+    if (!is_forced && !item.has_random_name) continue;
     const Json live = TRY(account_.get(item.id));
-    if (account_.owns(live) && result_of_job(live) && account_.may_replace(job, live))
+    if (account_.owns(live) && result_of_job(live) && (item.has_random_name || account_.may_replace(job, live)))
       replaced.push_back(json::str(live, {"metadata", "uid"}));
   }
   record_.replaced_jobs = std::move(replaced);

@@ -213,6 +213,7 @@ std::string Release::encode() const {
     Json entry = item.id.entry();
     entry["wave"] = item.wave;
     entry["hooks"] = item.hooks;
+    if (item.has_random_name) entry["hasRandomName"] = true;
     out.append("\n").append(json::dump(entry)).append("\n").append(item.text);
   }
   return out;
@@ -233,7 +234,8 @@ Result<Release> Release::decode(std::string_view text) {
   for (size_t i = 1; i + 1 < lines.size(); i += 2) {
     const Json entry = TRY(json::parse_json(lines[i]));
     release.items.push_back({ObjectId::from_entry(entry), json::integer(entry, "wave"),
-                             json::strings(json::find(entry, "hooks")), std::string(lines[i + 1])});
+                             json::strings(json::find(entry, "hooks")), std::string(lines[i + 1]),
+                             json::boolean(entry, "hasRandomName")});
   }
   return release;
 }

@@ -18,6 +18,8 @@ struct Release {
     int64_t wave = 0;                  // a hook's weight
     std::vector<std::string> hooks{};  // when it runs, in Helm's words or "sync"; none: an ordinary object
     std::string text{};                // the object; parsed only when it is needed
+    // Of a Job or the like. Helm would give it another name in each upgrade, so each upgrade replaces it.
+    bool has_random_name = false;
 
     Json object() const;
   };
