@@ -1,6 +1,7 @@
 #include "control/admission/plugin.h"
 
 #include "control/admission/backup_hook_rights.h"
+#include "control/admission/claim_reference.h"
 #include "control/admission/image_pins.h"
 #include "control/admission/network_policies.h"
 #include "control/admission/node_defaults.h"
@@ -65,6 +66,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_default_toleration_seconds(tolerations));
   chain.add(make_default_storage_class(reader));
   chain.add(make_storage_protection());
+  chain.add(make_claim_reference(reader));
   chain.add(make_claim_resize(reader));
   chain.add(make_pod_resize_validator(reader));
   chain.add(make_runtime_class(reader));
