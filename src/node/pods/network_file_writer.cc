@@ -1,6 +1,7 @@
 #include "node/pods/network_file_writer.h"
 
 #include "lib/base/checksum.h"
+#include "lib/base/strings.h"
 #include "lib/resolver/host_files.h"
 #include "node/common/files.h"
 #include "node/pods/network_files.h"
@@ -29,7 +30,10 @@ Status write_network_files(const PodSync& sync) {
   // A host that has lost its lease has no name servers. The last ones are more likely to work than none.
   const std::string of_host = text_of(options.resolv_conf);
   if (!written.contains("resolv.conf") || !resolver::ResolvConf::parse(of_host).servers.empty())
-    TRY(write("resolv.conf", render_resolv_conf(sync.pod, {options.cluster_dns, options.cluster_domain}, of_host)));
+    written["hostResolvConf"] = base64_encode(of_host);
+  if (written.contains("hostResolvConf"))  // Earlier versions did not record it.
+    TRY(write("resolv.conf", render_resolv_conf(sync.pod, {options.cluster_dns, options.cluster_domain},
+                                                base64_decode(json::str(written, "hostResolvConf")).value_or(""))));
   const bool host_network = json::boolean(sync.pod, {"spec", "hostNetwork"});
   TRY(write("hostname", (host_network ? options.hostname : pod_hostname(sync.pod, options.cluster_domain)) + "\n"));
   (void)write_file_in_place(record, json::dump(written));  // A full disk must not keep an adopted pod from restarting.
