@@ -12,6 +12,8 @@ using runtime::ContainerInfo;
 using runtime::ContainerState;
 using Kind = ContainerModel::Kind;
 
+constexpr int kKilledExitCode = 137;
+
 RestartPolicy parse_policy(const std::string& text, RestartPolicy fallback) {
   if (text == "Always") return RestartPolicy::kAlways;
   if (text == "OnFailure") return RestartPolicy::kOnFailure;
@@ -33,16 +35,17 @@ std::vector<RestartRule> restart_rules(const Json& container) {
   return rules;
 }
 
-const RestartRule* rule_for(const ContainerModel& c, const ContainerInfo& exited) {
+const RestartRule* rule_for(const ContainerModel& c, int exit_code) {
   for (auto& rule : c.rules)
-    if (rule.exit_codes.contains(exited.exit_code) == rule.in) return &rule;
+    if (rule.exit_codes.contains(exit_code) == rule.in) return &rule;
   return nullptr;
 }
 
-bool wants_restart(const ContainerModel& c, const ContainerInfo& exited) {
-  return rule_for(c, exited) || c.policy == RestartPolicy::kAlways ||
-         (c.policy == RestartPolicy::kOnFailure && exited.exit_code != 0);
+bool wants_restart(const ContainerModel& c, int exit_code) {
+  return rule_for(c, exit_code) || c.policy == RestartPolicy::kAlways ||
+         (c.policy == RestartPolicy::kOnFailure && exit_code != 0);
 }
+bool wants_restart(const ContainerModel& c, const ContainerInfo& exited) { return wants_restart(c, exited.exit_code); }
 
 // Had the pod come to its end by then? A sidecar that is stopped for that reason restarts nothing.
 bool was_over(const PodModel& pod, const Observed& seen, int64_t round, WallTime then) {
@@ -214,7 +217,7 @@ class Planner {
   void app_containers() {
     for (auto& c : pod_.apps) {
       auto last = seen_.newest(c.name);
-      if (running(last)) continue;
+      if (running(last) || (round_ == 0 && is_lost_for_good(c, seen_))) continue;
       if (!last || round_of(*last) < round_ || wants_restart(c, *last)) start(c, last);
     }
   }
@@ -280,6 +283,23 @@ bool Observed::any_running() const {
   return std::any_of(containers.begin(), containers.end(), [](auto& c) { return c.state == ContainerState::kRunning; });
 }
 
+std::map<std::string, int> lost_containers(const Json& status, const Observed& seen) {
+  std::map<std::string, int> lost;
+  for (const Json& container : json::list_of(status, "containerStatuses")) {
+    const std::string name = json::str(container, "name");
+    const Json& state = json::find(container, "state");
+    // One that is waiting was about to be restarted.
+    if (json::str(container, "containerID").empty() || state.contains("waiting") || seen.newest(name)) continue;
+    lost[name] = static_cast<int>(json::integer(json::find(state, "terminated"), "exitCode", kKilledExitCode));
+  }
+  return lost;
+}
+
+bool is_lost_for_good(const ContainerModel& container, const Observed& seen) {
+  const auto lost = seen.lost.find(container.name);
+  return lost != seen.lost.end() && !wants_restart(container, lost->second);
+}
+
 Plan make_plan(const PodModel& pod, const Observed& seen,
                const std::map<std::string, std::chrono::milliseconds>& restart_delay, bool ending) {
   return Planner(pod, seen, restart_delay).run(ending);
@@ -298,7 +318,7 @@ int64_t round_of(const PodModel& pod, const Observed& seen) {
   for (auto& c : seen.containers) {
     const ContainerModel* model = pod.find(c.config.name);
     if (!model || c.state != ContainerState::kExited || round_of(c) != round) continue;
-    const RestartRule* rule = rule_for(*model, c);
+    const RestartRule* rule = rule_for(*model, c.exit_code);
     if (rule && rule->all && !was_over(pod, seen, round, c.finished_at)) return round + 1;
   }
   return round;
@@ -313,7 +333,8 @@ bool all_done(const PodModel& pod, const Observed& seen) {
   const int64_t round = round_of(pod, seen);
   return !pod.apps.empty() && std::all_of(pod.apps.begin(), pod.apps.end(), [&](auto& c) {
     auto last = seen.newest(c.name);
-    return last && last->state == ContainerState::kExited && round_of(*last) == round && !wants_restart(c, *last);
+    if (!last) return round == 0 && is_lost_for_good(c, seen);
+    return last->state == ContainerState::kExited && round_of(*last) == round && !wants_restart(c, *last);
   });
 }
 

@@ -49,6 +49,7 @@ struct Observed {
   std::map<std::string, ProbeView> probes;                     // by container id; running ones with probes
   std::set<std::string> hook_running, hook_failed;             // by container id: postStart
   std::map<std::string, std::chrono::milliseconds> ended_for;  // by container id; those that have exited
+  std::map<std::string, int> lost;                             // lost_containers()
 
   bool sandbox_ready() const { return sandbox && sandbox->state == runtime::SandboxState::kReady; }
   // The newest of a name that has been started (or could not be), or null.
@@ -57,6 +58,12 @@ struct Observed {
   const runtime::ContainerInfo* previous(const std::string& name) const;
   bool any_running() const;
 };
+
+// By name: the exit codes of the ordinary containers that have run according to `status`, and of which the runtime has
+// no record, as after `skerry killall`. One that was still running counts as killed.
+std::map<std::string, int> lost_containers(const Json& status, const Observed& seen);
+// Whether the container is lost, and its restart policy does not let it run again.
+bool is_lost_for_good(const ContainerModel& container, const Observed& seen);
 
 struct Waiting {
   std::string reason, message;

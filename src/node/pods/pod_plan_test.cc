@@ -302,6 +302,22 @@ TEST_CASE("status: ephemeral containers have theirs and count for nothing") {
   CHECK(s["ephemeralContainerStatuses"][0]["state"]["terminated"]["reason"] == "ContainerStatusUnknown");
 }
 
+TEST_CASE("pod plan: a container that the runtime has lost runs again only if its restart policy says so") {
+  const Json old = parse(R"({"phase":"Running","containerStatuses":[
+      {"name":"a","containerID":"skerry://a","state":{"running":{}}},
+      {"name":"b","containerID":"skerry://b","state":{"terminated":{"exitCode":0}}}]})");
+  Observed now = seen({});
+  now.lost = lost_containers(old, now);
+  const auto pod = [](const char* policy) { return pod_json(policy, "[]", R"([{"name":"a"},{"name":"b"}])"); };
+  const auto plan = [&](const char* policy) { return text_of(make_plan(model_of(pod(policy)), now, {}, false)); };
+  CHECK(plan("Always") == "start:a start:b");
+  CHECK(plan("OnFailure") == "start:a");
+  CHECK(plan("Never") == "stop");
+  const Json status = status_of(pod("Never"), now, old);
+  CHECK(status["phase"] == "Failed");
+  CHECK(status["containerStatuses"][0]["state"]["terminated"]["reason"] == "ContainerStatusUnknown");
+}
+
 TEST_CASE(
     "status: times of conditions stay while their status does; others' conditions and ended containers are kept") {
   Json pod = pod_json("Always");

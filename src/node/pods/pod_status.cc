@@ -153,7 +153,8 @@ class StatusMaker {
         c["ready"] = false;
         if (!ephemeral) c["started"] = false;
       }
-      if ((in_.ending || ephemeral) && json::find(c, {"state", "running"}).is_object()) {
+      const bool is_over = in_.ending || ephemeral || (model && is_lost_for_good(*model, in_.seen));
+      if (is_over && json::find(c, {"state", "running"}).is_object()) {
         c["state"] = {{"terminated",
                        {{"exitCode", 137},
                         {"reason", "ContainerStatusUnknown"},

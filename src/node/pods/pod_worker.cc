@@ -127,6 +127,7 @@ Plan PodWorker::converge(PodSync& sync) {
 
 void PodWorker::observe(PodSync& sync) {
   sync.seen = observe_runtime(sync.deps.runtime, sync.uid());
+  sync.seen.lost = lost_containers(sync.old_status, sync.seen);
   if (sync.seen.sandbox_ready()) sync.set_pod_ips(sandbox_ips(*sync.seen.sandbox, sync.deps.options));
   hooks_.observe(sync.seen);
   restart_backoff_.observe(sync.seen, sync.deps.clock.mono());
