@@ -13,6 +13,7 @@
 #include "lib/os/signals.h"
 #include "lib/os/sysinfo.h"
 #include "store/raft_transport/wire.h"
+#include "store/store/revision_mark.h"
 #include "store/store/snapshots.h"
 
 namespace skerry::app {
@@ -98,6 +99,7 @@ class MemberOpening {
 
   // Nothing if there is no majority, or if this server cannot be a member any more.
   Result<std::optional<OpenMember>> open_beside_majority() const {
+    TRY(store::RevisionMark::read(options_.store.path));  // The reset would fail on it after dropping the members.
     auto member = open_with(TRY(listen()));
     if (!member) member = open_with(TRY(listen()));  // One failure must not lead to a reset.
     if (!member || note_.about == kDiverged || !finds_majority(*member)) return std::optional<OpenMember>();

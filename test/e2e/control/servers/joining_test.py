@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """How servers join and leave: tokens, settings, `skerry member`, a lost disk, another address, a reset."""
+from pathlib import Path
+
 from servers import *
+from lib.faults import unreadable
 
 JOIN = "/v1-skerry/join-server"
 os.environ["OPENSSL_CONF"] = "/dev/null"  # what servers take must not depend on this machine's settings
@@ -132,6 +135,8 @@ c.stop()
 for number in range(8):
     big = {"metadata": {"name": "big-%d" % number}, "data": {"text": secrets.token_urlsafe(200_000)}}
     lan.until("it misses a large write", lambda: a.ask("POST", MAPS, big)[0] in (201, 409))
+with unreadable(Path(c.data, "server/state.db-last")):
+    refused(c, "state.db-last", "--cluster-reset")
 sh("tc", "-n", lan.switch, "qdisc", "add", "dev", c.plug, "root", "tbf", "rate", "2mbit", "burst", "4k", "latency", "300ms")
 c.run("server", "--cluster-reset")
 sh("tc", "-n", lan.switch, "qdisc", "del", "dev", c.plug, "root")
