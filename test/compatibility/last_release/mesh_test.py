@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """No AuthorizationPolicy is reported as enforced after an agent or a server rolls back to a release without the mesh."""
+import errno
 import os
 import shutil
 import signal
@@ -26,8 +27,18 @@ def enforced():
     return mesh.condition("shop/nobody", "Enforced")
 
 
+def answer_to_guest():
+    """None while the pod has no interface. The releases name the veths of a new node differently, so each recreates them."""
+    try:
+        return guest.ask(db.addresses[0])
+    except OSError as error:
+        if error.errno != errno.ENETUNREACH:
+            raise
+        return None
+
+
 def is_enforced():
-    return enforced()["status"] == "True" and guest.ask(db.addresses[0]) != "db"
+    return enforced()["status"] == "True" and answer_to_guest() in ("reset", "timeout")
 
 
 def check_unknown(what, reason):
@@ -71,7 +82,7 @@ check("not upgraded" in sh(*upgrade("rollback"), check=False, timeout=600).stder
 mesh.until("and the policy is enforced again", is_enforced)
 shutil.copy(LAST, previous)
 check("AuthorizationPolicies will no longer be enforced" in sh(*upgrade("rollback", "--upgrade-soak=1s"), timeout=600).stderr, "a rollback warns")
-mesh.until("the denied client then gets through", lambda: guest.ask(db.addresses[0]) == "db")
+mesh.until("the denied client then gets through", lambda: answer_to_guest() == "db")
 check_unknown("and the policy is not reported as enforced", "ServerWithoutMesh")
 
 print("an upgrade that crashes is rolled back automatically")
