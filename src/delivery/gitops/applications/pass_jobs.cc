@@ -41,19 +41,22 @@ void ApplicationPass::forget_jobs_that_run_again(const Release& next, const std:
   }
 }
 
-// Before a run of `next` begins. A Job with a random name runs in every upgrade, and in Argo CD so does one with Force
-// and Replace. One that is still running is not cut short.
+// Before a run of `next` begins. Argo CD runs a Job with Force and Replace at every sync, but does not cut short one
+// that is still running. Helm deletes a Job with a random name in any state.
 Status ApplicationPass::choose_job_rules(const Release& next, const std::string& occasion, const Json& helm_release) {
   std::vector<std::string> replaced;
   for (const Release::Item& item : next.items) {
-    if (occasion != "upgrade" || !is_ordinary_job(item)) continue;
+    if (!is_ordinary_job(item)) continue;
     const Json job = item.object();
-    const bool is_forced =
-        rules_.name == "ArgoCD" && has_sync_option(job, "Force=true") && has_sync_option(job, "Replace=true");
+    const bool is_forced = rules_.name == "ArgoCD" && occasion == "upgrade" && has_sync_option(job, "Force=true") &&
+                           has_sync_option(job, "Replace=true");
     if (!is_forced && !item.has_random_name) continue;
     const Json live = TRY(account_.get(item.id));
-    if (account_.owns(live) && result_of_job(live) && (item.has_random_name || account_.may_replace(job, live)))
-      replaced.push_back(json::str(live, {"metadata", "uid"}));
+    const std::optional<Health> result = result_of_job(live);
+    const bool undoes_failure = occasion == "rollback" && result && result->state != Health::kHealthy;
+    const bool runs_again = item.has_random_name ? occasion == "upgrade" || record_.catches_up || undoes_failure
+                                                 : result && account_.may_replace(job, live);
+    if (runs_again && account_.owns(live)) replaced.push_back(json::str(live, {"metadata", "uid"}));
   }
   record_.replaced_jobs = std::move(replaced);
   const std::string action = occasion == "restore" ? "install" : occasion;
@@ -68,6 +71,7 @@ bool ApplicationPass::stays_skipped(const Release::Item& job, const std::string&
   };
   if (occasion == "rollback" && is_skipped(job)) return true;
   if (occasion == "install" || !current_ || has_job_ttl(job)) return false;
+  if (occasion == "upgrade" && job.has_random_name) return false;
   return std::ranges::any_of(current_->items, [&](const Release::Item& item) {
     return item.id.key() == job.id.key() && is_skipped(item) && job_template_digest(item) == job_template_digest(job);
   });
@@ -87,7 +91,7 @@ std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item
   if (!live || !live->is_null()) return std::nullopt;
   if (record_.jobs.is_skipped(digest)) return Health();
   const bool has_ttl = has_job_ttl(item);
-  const Result<bool> is_restored = has_completed_before_restore(item, has_ttl);
+  const Result<bool> is_restored = has_completed_before_restore(item, has_ttl || item.has_random_name);
   if (!is_restored) return trouble(is_restored.error());
   if (*is_restored) return Health();
   // Earlier versions recorded no results, and neither did they record the tool.

@@ -293,7 +293,7 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
 }
 
 // A Job without a TTL would still exist on the replaced machine, so later upgrades do not create it either.
-Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool has_ttl) {
+Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool runs_in_upgrades) {
   const std::string digest = shared_.releases.digest(job.text);
   if (record_.occasion == "install" && !record_.healthy.empty() && !record_.jobs.find(digest) &&
       !has_chosen_for_move(*current_, kRunInstallHooks) &&
@@ -302,7 +302,7 @@ Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& 
     record_.jobs.set(digest, Health());
     return true;
   }
-  if (has_ttl && !record_.healthy.empty()) return false;
+  if (runs_in_upgrades && !record_.healthy.empty()) return false;
   const RestoredRelease restored =
       TRY(RestoredRelease::read(shared_.context.client, api::make_key(self_.ns, self_.name)));
   if (restored.adopter != self_.uid || !restored.has_completed(job)) return false;
