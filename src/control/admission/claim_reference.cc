@@ -1,11 +1,13 @@
 #include "control/admission/claim_reference.h"
 
 #include "kube/api/local_path.h"
-#include "kube/api/replication.h"
+#include "kube/api/replication_reports.h"
 #include "kube/api/storage.h"
 
 namespace skerry::admission {
 namespace {
+
+constexpr const char* kReclaimPolicy = "persistentVolumeReclaimPolicy";
 
 std::string referenced(const Json& volume, const char* field) { return json::str(volume, {"spec", "claimRef", field}); }
 
@@ -19,22 +21,32 @@ class ClaimReference final : public Plugin {
     if (!attempt.is(api::kPersistentVolumes) || attempt.request.user.name == "system:kube-controller-manager")
       return {};
     if (api::local_path::node_of(volume).empty() && !api::replication::is_synchronous(volume)) return {};
+    // The copies may have continued since the export, so they have to confirm its record.
+    if (attempt.existing == nullptr &&
+        api::replication::record_of(volume).value_or(api::replication::Record()).formatted)
+      api::replication::set_restore(volume, std::to_string(SystemClock().now().time_since_epoch() / seconds(1)));
     const Json none;
-    const Json& before = attempt.existing != nullptr ? *attempt.existing : none;
-    const std::string uid = referenced(volume, "uid"), earlier_uid = referenced(before, "uid");
-    const bool has_same_name = referenced(volume, "name") == referenced(before, "name") &&
-                               referenced(volume, "namespace") == referenced(before, "namespace");
-    if (uid.empty() || (has_same_name && uid == earlier_uid) || can_be_bound(volume)) return {};
-
-    Json& reference = volume["spec"]["claimRef"];
-    if (has_same_name && !earlier_uid.empty()) reference["uid"] = earlier_uid;
-    else reference.erase("uid");
-    attempt.warnings.emplace_back(
-        "spec.claimRef.uid is ignored, because no claim of this volume has that UID. The volume keeps its data");
+    if (json::str(volume, {"spec", kReclaimPolicy}) == "Delete")
+      ignore_outdated_uid(attempt, volume, attempt.existing != nullptr ? *attempt.existing : none);
     return {};
   }
 
  private:
+  void ignore_outdated_uid(Attempt& attempt, Json& volume, const Json& before) const {
+    const std::string uid = referenced(volume, "uid"), earlier_uid = referenced(before, "uid");
+    const bool has_same_name = referenced(volume, "name") == referenced(before, "name") &&
+                               referenced(volume, "namespace") == referenced(before, "namespace");
+    if (uid.empty() || (has_same_name && uid == earlier_uid) || can_be_bound(volume)) return;
+
+    Json& spec = volume["spec"];
+    if (has_same_name && !earlier_uid.empty()) spec["claimRef"]["uid"] = earlier_uid;
+    else spec["claimRef"].erase("uid");
+    spec[kReclaimPolicy] = json::str(before, {"spec", kReclaimPolicy}, "Delete");  // It may be released and retained.
+    attempt.warnings.emplace_back(
+        "spec.claimRef.uid is ignored, because no claim of this volume has that UID. The reclaim policy is " +
+        json::str(spec, kReclaimPolicy));
+  }
+
   bool can_be_bound(const Json& volume) const {
     const api::ObjectPtr claim =
         reader_.find(api::kPersistentVolumeClaims, referenced(volume, "namespace"), referenced(volume, "name"));

@@ -4,7 +4,7 @@ import hmac
 import re
 import shlex
 
-from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, of_claim, until
+from e2e.storage.volumes.disks import AS_CONTROLLER, CLAIMS, PODS, VOLUMES, Machine, of_claim, until
 from lib import SKERRY, check, done, sh, synchronous, temp_dir
 
 SCHEDULES = "/apis/skerry.io/v1/namespaces/default/backupschedules"
@@ -108,7 +108,7 @@ print("a snapshot has a deletion that was under way")
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "off"}})
 s.must("POST", VOLUMES[:-1], {"metadata": {"name": "pvc-gone", "annotations": {"skerry.io/local-path-node": "off", "pv.kubernetes.io/provisioned-by": "rancher.io/local-path"}},
                               "spec": s.must("GET", VOLUMES + old[0])["spec"] | {
-    "local": {"path": "/absent/pvc-gone_default_gone"}, "claimRef": {"namespace": "default", "name": "gone", "uid": "gone"}}})
+    "local": {"path": "/absent/pvc-gone_default_gone"}, "claimRef": {"namespace": "default", "name": "gone", "uid": "gone"}}}, headers=AS_CONTROLLER)
 until("the volume awaits its node", lambda: s.must("GET", VOLUMES + "pvc-gone")["status"]["phase"] == "Released")
 sh(SKERRY, "snapshot", "save", "busy", "--config", "/dev/null", *s.own)
 s.stop()

@@ -9,6 +9,7 @@ CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims/"
 PODS = "/api/v1/namespaces/default/pods/"
 VOLUMES = "/api/v1/persistentvolumes/"
 CLASSES = "/apis/storage.k8s.io/v1/storageclasses/"
+AS_CONTROLLER = {"Impersonate-User": "system:kube-controller-manager", "Impersonate-Group": "system:masters"}
 
 
 def until(what, holds, seconds=90):

@@ -77,7 +77,7 @@ for node in "other", "third":
     s.must("POST", VOLUMES[:-1], {
         "metadata": {"name": "pvc-" + node, "annotations": {"skerry.io/local-path-node": node, "pv.kubernetes.io/provisioned-by": "rancher.io/local-path"}},
         "spec": dict(s.must("GET", VOLUMES + "far")["spec"], local={"path": "/pvc-%s_a_b" % node}, persistentVolumeReclaimPolicy="Delete",
-                     claimRef={"namespace": "a", "name": "b", "uid": "gone"})})
+                     claimRef={"namespace": "a", "name": "b", "uid": "gone"})}, headers=AS_CONTROLLER)
 comes("a volume whose node has left says so", lambda: s.told("pvc-third", "VolumeFailedDelete", "not in the cluster"))
 paths = [VOLUMES + "pvc-other", VOLUMES + "pvc-third"]
 comes("a node reads what it has to delete", lambda: readable() == paths[:1])
