@@ -101,6 +101,7 @@ class Planner {
     if (any_app_current()) return false;
     for (auto& c : pod_.inits) {
       if (c.kind != Kind::kInit || c.policy != RestartPolicy::kNever) continue;
+      if (is_lost_for_good(c, seen_) && seen_.lost.at(c.name) != 0) return true;
       auto now = current(c.name);
       if (now && now->state == ContainerState::kExited && now->exit_code != 0 && !wants_restart(c, *now)) return true;
     }
@@ -285,13 +286,14 @@ bool Observed::any_running() const {
 
 std::map<std::string, int> lost_containers(const Json& status, const Observed& seen) {
   std::map<std::string, int> lost;
-  for (const Json& container : json::list_of(status, "containerStatuses")) {
-    const std::string name = json::str(container, "name");
-    const Json& state = json::find(container, "state");
-    // One that is waiting was about to be restarted.
-    if (json::str(container, "containerID").empty() || state.contains("waiting") || seen.newest(name)) continue;
-    lost[name] = static_cast<int>(json::integer(json::find(state, "terminated"), "exitCode", kKilledExitCode));
-  }
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(status, list)) {
+      const std::string name = json::str(container, "name");
+      const Json& state = json::find(container, "state");
+      // One that is waiting was about to be restarted.
+      if (json::str(container, "containerID").empty() || state.contains("waiting") || seen.newest(name)) continue;
+      lost[name] = static_cast<int>(json::integer(json::find(state, "terminated"), "exitCode", kKilledExitCode));
+    }
   return lost;
 }
 

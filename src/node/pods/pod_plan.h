@@ -59,7 +59,7 @@ struct Observed {
   bool any_running() const;
 };
 
-// By name: the exit codes of the ordinary containers that have run according to `status`, and of which the runtime has
+// By name: the exit codes of the containers that have run according to `status`, and of which the runtime has
 // no record, as after `skerry killall`. One that was still running counts as killed.
 std::map<std::string, int> lost_containers(const Json& status, const Observed& seen);
 // Whether the container is lost, and its restart policy does not let it run again.

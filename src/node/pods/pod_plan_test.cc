@@ -316,6 +316,11 @@ TEST_CASE("pod plan: a container that the runtime has lost runs again only if it
   const Json status = status_of(pod("Never"), now, old);
   CHECK(status["phase"] == "Failed");
   CHECK(status["containerStatuses"][0]["state"]["terminated"]["reason"] == "ContainerStatusUnknown");
+
+  now.lost = lost_containers(
+      parse(R"({"initContainerStatuses":[{"name":"i1","containerID":"skerry://i","state":{"running":{}}}]})"), now);
+  CHECK(make_plan(model_of(pod_json("Never", kInit)), now, {}, false).init_failed);
+  CHECK(text_of(make_plan(model_of(pod_json("OnFailure", kInit)), now, {}, false)) == "start:i1");
 }
 
 TEST_CASE(
