@@ -5,7 +5,8 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-CONTROL_FLOW_NOTES = {"amd64": "IBT, SHSTK", "arm64": "BTI, PAC"}
+# On arm64, GCC writes build attributes instead of a note, and Debian 12's readelf cannot decode those.
+CONTROL_FLOW_FLAGS = {"amd64": "-fcf-protection=full", "arm64": "-mbranch-protection=standard"}
 
 
 def readelf(path: str, *flags: str) -> str:
@@ -28,7 +29,7 @@ def missing_in_library(arch: str, path: str) -> Iterator[str]:
     """Judges by the recorded compiler flags, and by the calls that the macros cause."""
     flags, symbols = readelf(path, "--string-dump=.GCC.command.line"), readelf(path, "--syms")
     yield from (flag for flag in ("-fstack-protector-strong", "-fstack-clash-protection") if flag not in flags)
-    if CONTROL_FLOW_NOTES.get(arch, "") not in readelf(path, "--notes"):
+    if CONTROL_FLOW_FLAGS.get(arch, "") not in flags:
         yield "control-flow protection"
     # ISA-L has no call for which the compiler adds a check.
     if not re.search(r"UND __\w+_chk$", symbols, re.M) and not path.endswith("/libisal.a"):
