@@ -68,4 +68,40 @@ TEST_CASE("controllers: orphaning and foreground deletion") {
   CHECK(c.list(api::kPods).empty());
 }
 
+TEST_CASE("controllers: a StatefulSet does not take its orphaned claims back, and makes no second revision") {
+  TestCluster c;
+  REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
+  Json set = deployment("db", 1, "ok");
+  set["kind"] = "StatefulSet";
+  set["metadata"]["finalizers"] = Json::array({"example.com/hold"});
+  set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = "Delete";
+  set["spec"]["volumeClaimTemplates"] = json::parse_json(R"([{"metadata": {"name": "data"},
+      "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}])")
+                                            .value();
+  c.must_create(api::kStatefulSets, set);
+  const auto owners = [&] {
+    return json::find(c.get(api::kPersistentVolumeClaims, "data-db-0"), {"metadata", "ownerReferences"}).size();
+  };
+  REQUIRE(c.settles([&] { return owners() == 1 && c.list(api::kPods).size() == 1; }));
+
+  api::Options orphan;
+  orphan.propagation_policy = "Orphan";
+  REQUIRE(c.client->remove(api::kStatefulSets, "default", "db", orphan));
+  REQUIRE(c.eventually([&] { return c.get(api::kStatefulSets, "db")["metadata"]["finalizers"].size() == 1; }));
+  // The pod is still the set's for as long as the cache of pods is behind.
+  const Json pod_owner = json::object_of("apiVersion", "apps/v1", "kind", "StatefulSet", "name", "db", "controller",
+                                         true, "uid", json::str(c.get(api::kStatefulSets, "db"), {"metadata", "uid"}));
+  REQUIRE(c.client->patch(api::kPods, "default", "db-0", api::PatchType::kMerge,
+                          {{"metadata", {{"ownerReferences", Json::array({pod_owner})}}}}));
+  REQUIRE(c.client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge,
+                          {{"spec", {{"minReadySeconds", 1}}}}));
+  REQUIRE(c.eventually([&] {
+    const Json now = c.get(api::kStatefulSets, "db");
+    return json::integer(now, {"status", "observedGeneration"}) == json::integer(now, {"metadata", "generation"}) &&
+           json::integer(now, {"status", "replicas"}) == 1;
+  }));
+  CHECK(owners() == 0);
+  CHECK(c.list(api::kControllerRevisions).size() == 1);
+}
+
 }  // namespace skerry::app::test

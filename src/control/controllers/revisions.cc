@@ -39,7 +39,8 @@ Result<Revision> create_revision(client::Client& client, const Claimant& owner, 
   const api::ObjectPtr there = TRY(client.get(api::kControllerRevisions, meta.ns, name));
   const api::OwnerReference* controller = there->meta().controller();
   Revision known = revision_of(*there);
-  if (controller && controller->uid == meta.uid && known.data == data) return known;  // ours, made a moment ago
+  // It was made a moment ago, or has just been orphaned.
+  if ((!controller || controller->uid == meta.uid) && known.data == data) return known;
   TRY(note_collision(client, owner, object));
   return Error(Reason::kConflict, "hash collision of ControllerRevision " + name);
 }
