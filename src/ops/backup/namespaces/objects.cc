@@ -75,6 +75,13 @@ bool has_ended(const Json& object) {
          });
 }
 
+// Whether it is an active ReplicaSet of one of these Deployments. A paused Deployment creates none.
+bool runs_pods_of(const Json& object, const std::set<std::string>& deployment_uids) {
+  return kind_of(object) == "ReplicaSet.apps" && json::integer(object, {"spec", "replicas"}) > 0 &&
+         std::ranges::any_of(json::list_of(json::find(object, "metadata"), "ownerReferences"),
+                             [&](const Json& owner) { return deployment_uids.contains(json::str(owner, "uid")); });
+}
+
 // The pods that use the claim. Without one, as when a workload is scaled to zero, the templates that would.
 // Those of a synchronous claim do not count, because it shares its holder with claims that must be on another node.
 std::vector<const Json*> users_of_claim(const Json& objects, const std::string& claim) {
@@ -181,14 +188,17 @@ bool is_worth_restoring(const Json& object, const std::set<std::string>& selecti
 }
 
 std::vector<const Json*> worth_restoring(const Json& objects) {
-  std::set<std::string> selecting;
-  for (const Json& object : objects)
+  std::set<std::string> selecting, paused;
+  for (const Json& object : objects) {
     if (is_selecting_service(object)) selecting.insert(name_of(object));
+    if (kind_of(object) == "Deployment.apps" && json::boolean(object, {"spec", "paused"}) && !has_ended(object))
+      paused.insert(json::str(object, {"metadata", "uid"}));
+  }
   const auto first = split(kMadeFirst, ' ');
   std::vector<std::vector<const Json*>> ranks(first.size() + 2);
   for (const Json& object : objects) {
     const std::string kind = kind_of(object);
-    if (!is_worth_restoring(object, selecting)) continue;
+    if (!is_worth_restoring(object, selecting) && !runs_pods_of(object, paused)) continue;
     const auto rank = static_cast<size_t>(std::ranges::find(first, kind) - first.begin());
     ranks[rank + (kind == "ResourceQuota")].push_back(&object);
   }

@@ -25,6 +25,18 @@ TEST_CASE("namespaces: what pods need comes first; what has ended or is made by 
   CHECK(names == "owned svc web bare by-hand quota ");
 }
 
+TEST_CASE("namespaces: a paused Deployment is restored with its active ReplicaSet") {
+  Json objects = Json::parse(R"([
+    {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web","uid":"u"},"spec":{"paused":true}},
+    {"apiVersion":"apps/v1","kind":"ReplicaSet","spec":{"replicas":0},
+     "metadata":{"name":"old","ownerReferences":[{"controller":true,"uid":"u"}]}},
+    {"apiVersion":"apps/v1","kind":"ReplicaSet","spec":{"replicas":2},
+     "metadata":{"name":"active","ownerReferences":[{"controller":true,"uid":"u"}]}}])");
+  CHECK(worth_restoring(objects) == std::vector<const Json*>{&objects[0], &objects[2]});
+  objects[0]["spec"]["paused"] = false;
+  CHECK(worth_restoring(objects) == std::vector<const Json*>{&objects[0]});
+}
+
 TEST_CASE("namespaces: a refused Service loses the addresses and ports that the refusal names, or else all") {
   Json service = Json::parse(R"({"spec":{"clusterIP":"fd00::9","clusterIPs":["fd00::9"],"ipFamilies":["IPv6"],
                                          "ports":[{"nodePort":30080}]}})");
