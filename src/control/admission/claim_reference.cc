@@ -26,8 +26,7 @@ class ClaimReference final : public Plugin {
         api::replication::record_of(volume).value_or(api::replication::Record()).formatted)
       api::replication::set_restore(volume, std::to_string(SystemClock().now().time_since_epoch() / seconds(1)));
     const Json none;
-    if (json::str(volume, {"spec", kReclaimPolicy}) == "Delete")
-      ignore_outdated_uid(attempt, volume, attempt.existing != nullptr ? *attempt.existing : none);
+    ignore_outdated_uid(attempt, volume, attempt.existing != nullptr ? *attempt.existing : none);
     return {};
   }
 
@@ -41,7 +40,8 @@ class ClaimReference final : public Plugin {
     Json& spec = volume["spec"];
     if (has_same_name && !earlier_uid.empty()) spec["claimRef"]["uid"] = earlier_uid;
     else spec["claimRef"].erase("uid");
-    spec[kReclaimPolicy] = json::str(before, {"spec", kReclaimPolicy}, "Delete");  // It may be released and retained.
+    if (json::str(before, {"spec", kReclaimPolicy}) == "Retain")
+      spec[kReclaimPolicy] = "Retain";  // It may be released.
     attempt.warnings.emplace_back(
         "spec.claimRef.uid is ignored, because no claim of this volume has that UID. The reclaim policy is " +
         json::str(spec, kReclaimPolicy));

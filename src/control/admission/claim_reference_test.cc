@@ -37,6 +37,9 @@ TEST_CASE("claim reference: an exported volume is neither released nor trusted a
   CHECK_FALSE(api::replication::restore_of(created).empty());
   CHECK(admitted_without_claims(exported, nullptr, "system:kube-controller-manager") == exported);
 
+  const Json retained = admitted_without_claims(synchronous_export("gone", "Retain"), nullptr);
+  CHECK_FALSE(json::find(retained, {"spec", "claimRef"}).contains("uid"));
+
   const Json swapped_out = synchronous_export("staging", "Retain");
   CHECK(admitted_without_claims(exported, &swapped_out) == swapped_out);
   const Json discarded = synchronous_export("staging", "Delete");

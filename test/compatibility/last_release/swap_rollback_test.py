@@ -4,8 +4,8 @@ import os
 import shlex
 from pathlib import Path
 
-from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, of_claim, until
-from lib import check, done, sh
+from e2e.storage.volumes.disks import AS_CONTROLLER, CLAIMS, PODS, VOLUMES, Machine, of_claim, until
+from lib import MERGE, check, done, sh
 
 MANUAL = (Path(__file__).parents[3] / "docs/install/upgrade.md").read_text()
 COMMANDS = MANUAL.split("### Rolling back during a restore")[1].split("\n\n")[2]
@@ -28,7 +28,7 @@ for step in STEPS:
     staging, fresh = filled("restore-" + uid, "restored")
     s.kubectl("annotate", "pvc", step, "skerry.io/restoring=1/" + old)
     if step != "marked":
-        s.patch(VOLUMES + old, {"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"uid": staging}}})
+        s.must("PATCH", VOLUMES + old, {"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"uid": staging}}}, headers=MERGE | AS_CONTROLLER)
         until("the claim is lost", lambda step=step: s.must("GET", CLAIMS + step)["status"]["phase"] == "Lost")
     if step == "renamed":
         s.patch(CLAIMS + step, {"spec": {"volumeName": fresh}})
