@@ -200,9 +200,26 @@ class Restorer {
     return made;
   }
 
+  // For the ReplicaSet of a paused Deployment. It is not needed if the Deployment has moved on since the backup.
+  Result<bool> is_outdated_replica_set(const Json& object, const std::string& path) {
+    if (kind_of(object) != "ReplicaSet.apps" || is_worth_restoring(object, {})) return false;
+    const Json owners = known_owners(object);
+    if (owners.empty()) return true;
+    bool has_other = false;
+    TRY(cluster_.for_each(path, [&](const Json& live) {
+      const auto is_saved = [&](const Json* saved) { return name_of(*saved) == name_of(live); };
+      has_other |= !owners_of(live).empty() &&
+                   json::str(owners_of(live).front(), "uid") == json::str(owners.front(), "uid") &&
+                   std::ranges::none_of(chosen_, is_saved);
+      return Status();
+    }));
+    return has_other;
+  }
+
   // `awaits_data`: it is a claim that no pod may have yet.
   Status make(const Json& object, bool awaits_data = false) {
     const std::string path = TRY(path_for(object));
+    if (TRY(is_outdated_replica_set(object, path))) return {};
     const std::string own = path + "/" + url_encode(name_of(object)), kind = kind_of(object);
     Json wanted = restored(object, from_, ns_);
     const Json owners = known_owners(object);
