@@ -308,7 +308,8 @@ Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& 
   if (restored.adopter != self_.uid || !restored.has_completed(job)) return false;
   if (!restored.merged().jobs.contains(job.id.key()) && !record_.jobs.find(digest))
     tell(true, "JobSkipped", job.id.text() + " is not run, because it may have run before the backup");
-  record_.jobs.set(digest, Health());
+  if (job.has_random_name) record_.jobs.skip(digest);  // Otherwise drift repair would create it.
+  else record_.jobs.set(digest, Health());
   return true;
 }
 
