@@ -1,6 +1,7 @@
 #include "control/cluster/etcd_datastore.h"
 
 #include <filesystem>
+#include <optional>
 
 #include "control/cluster/restored_volumes.h"
 #include "control/cluster/secrets_encryption.h"
@@ -132,33 +133,36 @@ Status join_by_keys_record(const DatastoreParts& parts, const std::string& recor
   return keep_shared_files(parts.layout, shared);
 }
 
-// The cluster's encryption keys if they differ from this server's, and otherwise an empty string.
-Result<std::string> changed_encryption_keys(etcd::Keyspace& keys, const ClusterOptions& options, const Layout& layout) {
-  const std::string record = TRY(keys_record(keys));
+struct KeysChange {
+  std::string own, in_etcd;
+};
+
+// Nothing unless the cluster's encryption keys differ from this server's.
+Result<std::optional<KeysChange>> changed_encryption_keys(const std::string& record, const ClusterOptions& options,
+                                                          const Layout& layout) {
+  std::optional<KeysChange> change;
   if (record.empty() || record.starts_with(auth::sha256_hex(json::dump(own_keys(options, layout).value_or(Json())))))
-    return "";
+    return change;
   const std::string secret(trim(TRY(read_replaceable_secret(server_token_file(layout)))));
   const std::string text = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
-  return text == TRY(read_replaceable_secret(encryption_file(layout))) ? "" : text;
+  const std::string own = TRY(read_replaceable_secret(encryption_file(layout)));
+  if (!text.empty() && text != own) change = KeysChange{.own = own, .in_etcd = text};
+  return change;
 }
 
-Status check_no_server_runs(const etcd::Look& look) {
-  std::vector<std::string> running;
-  for (const etcd::Entry& server : look.servers) running.push_back(server.key);
-  if (running.empty()) return {};
-  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
-                                      ". Stop them first (a killed server stays listed for a few seconds)");
+Status load_keys_from_record(const std::string& record, const ClusterOptions& options, const Layout& layout) {
+  const std::optional<KeysChange> change = TRY(changed_encryption_keys(record, options, layout));
+  if (!change) return {};
+  LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
+  const std::string file = encryption_file(layout);
+  if (!change->own.empty()) TRY(os::write_file_atomic(file + "-old", change->own, 0600));
+  return os::write_file_atomic(file, change->in_etcd, 0600);
 }
 
 }  // namespace
 
 Status load_keys_from_etcd(etcd::Keyspace& keys, const ClusterOptions& options, const Layout& layout) {
-  const std::string text = TRY(changed_encryption_keys(keys, options, layout));
-  if (text.empty()) return {};
-  LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
-  const std::string file = encryption_file(layout), old = TRY(read_replaceable_secret(file));
-  if (!old.empty()) TRY(os::write_file_atomic(file + "-old", old, 0600));
-  return os::write_file_atomic(file, text, 0600);
+  return load_keys_from_record(TRY(keys_record(keys)), options, layout);
 }
 
 Result<Json> given_etcd_settings(const ClusterOptions& options, const std::string& endpoints) {
@@ -210,7 +214,7 @@ Status prepare_etcd(const DatastoreParts& parts) {
   std::string record = TRY(keys_record(*keys));
   if (has_cluster_keys(layout)) {
     // Otherwise this server would write its older keys over those in etcd.
-    TRY(load_keys_from_etcd(*keys, parts.options, layout));
+    TRY(load_keys_from_record(record, parts.options, layout));
   } else if (!parts.options.server.empty()) {
     TRY(fetch_shared_files(parts));
   } else if (TRY(store::RevisionMark::read(etcd_mark_path(layout))) == 0) {
@@ -268,7 +272,8 @@ Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const
   if (const std::string closed = TRY(keys->look()).state.closed; !closed.empty())
     return Error(Reason::kConflict, "the store in etcd is closed: " + closed);
   TRY(keys->save(to, files));
-  if (TRY(changed_encryption_keys(*keys, options, layout)).empty()) return {};
+  const std::string record = TRY(keys_record(*keys));
+  if (!TRY(changed_encryption_keys(record, options, layout))) return {};
   return Error(Reason::kConflict,
                "the cluster's encryption keys have changed, so this server's cannot decrypt a snapshot. Start this "
                "server, which loads the new keys, and try again");
@@ -280,7 +285,7 @@ Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& lay
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   const etcd::Look look = TRY(keys->look());
   if (look.state.id.empty()) TRY(keys->check_vacant());
-  return check_no_server_runs(look);
+  return look.check_no_server_runs();
 }
 
 Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen,
@@ -289,7 +294,7 @@ Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
   if (const etcd::Look look = TRY(keys->look()); !look.state.id.empty() && look.state.closed.empty()) {
-    TRY(check_no_server_runs(look));
+    TRY(look.check_no_server_runs());
     TRY(os::free_old_name(state_file(layout)));
     TRY(keys->save(state_file(layout) + "-old", {}));
   }

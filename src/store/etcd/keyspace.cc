@@ -17,6 +17,14 @@ constexpr size_t kLoadBytes = 512 << 10;  // of one transaction, unless it is on
 
 }  // namespace
 
+Status Look::check_no_server_runs() const {
+  std::vector<std::string> running;
+  for (const Entry& server : servers) running.push_back(server.key);
+  if (running.empty()) return {};
+  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
+                                      ". Stop them first (a killed server stays listed for a few seconds)");
+}
+
 Result<Look> Keyspace::look() {
   const Json answer =
       TRY(gateway.ask("kv/txn", txn("", range(span(names.state)) + range(span(names.head)) + range(span(names.leader)) +
@@ -112,11 +120,8 @@ Status Keyspace::set_state(const Look& seen, const State& state, bool alone) {
   const Look now = TRY(look());
   if (now.state.text() == text) return {};  // it was sent twice
   if (now.state_written == 0) TRY(check_vacant());
-  std::vector<std::string> running;
-  for (const Entry& server : now.servers) running.push_back(server.key);
-  if (!alone || running.empty()) return Error(Reason::kConflict, "another process is changing the store in etcd");
-  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
-                                      ". Stop them first (a killed server stays listed for a few seconds)");
+  if (alone) TRY(now.check_no_server_runs());
+  return Error(Reason::kConflict, "another process is changing the store in etcd");
 }
 
 Result<store::SnapshotInfo> Keyspace::save(const std::string& to, const std::vector<store::AttachedFile>& files) {

@@ -25,6 +25,7 @@ struct Look {
   int64_t now = 0;             // etcd's revision
 
   int64_t revision() const { return state.offset + head.written; }
+  Status check_no_server_runs() const;
 };
 
 class Keyspace {
