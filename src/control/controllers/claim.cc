@@ -15,6 +15,13 @@ Claim decide_claim(const api::Meta& owner, const api::LabelSelector& selector, c
   return Claim::kAdopt;
 }
 
+Result<bool> owner_lives(client::Client& client, const api::Gvr& gvr, const api::Meta& owner) {
+  const Result<api::ObjectPtr> live = client.get(gvr, owner.ns, owner.name);
+  if (live) return (*live)->meta().uid == owner.uid && !(*live)->meta().deleting;
+  if (live.error().is(Reason::kNotFound)) return false;
+  return live.error();
+}
+
 Result<std::vector<api::ObjectPtr>> claim(client::Client& client, const Claimant& claimant, const api::Gvr& child_gvr,
                                           const std::vector<api::ObjectPtr>& candidates) {
   const api::Meta& owner = claimant.object.meta();
@@ -31,8 +38,7 @@ Result<std::vector<api::ObjectPtr>> claim(client::Client& client, const Claimant
         break;
       case Claim::kAdopt: {
         if (!owner_checked) {
-          api::ObjectPtr live = TRY(client.get(claimant.gvr, owner.ns, owner.name));
-          if (live->meta().uid != owner.uid || live->meta().deleting)
+          if (!TRY(owner_lives(client, claimant.gvr, owner)))
             return Error(Reason::kConflict,
                          "the owner " + owner.name + " is gone or has just been deleted, will not adopt");
           owner_checked = true;

@@ -16,6 +16,9 @@ enum class Claim { kIgnore, kKeep, kAdopt, kRelease };
 // Pure: what `owner` should do about `child` of its namespace.
 Claim decide_claim(const api::Meta& owner, const api::LabelSelector& selector, const api::Meta& child);
 
+// Asks the server, because a cache may not show the owner's deletion yet.
+Result<bool> owner_lives(client::Client& client, const api::Gvr& gvr, const api::Meta& owner);
+
 struct Claimant {
   api::Gvr gvr;
   std::string_view kind;
@@ -25,7 +28,7 @@ struct Claimant {
 };
 
 // Adopts and releases among the candidates; returns those it owns now (an adopted one as it was before). Before the
-// first adoption it asks the server whether the owner still lives: a cache may be behind a deletion.
+// first adoption it checks owner_lives().
 Result<std::vector<api::ObjectPtr>> claim(client::Client& client, const Claimant& claimant, const api::Gvr& child_gvr,
                                           const std::vector<api::ObjectPtr>& candidates);
 

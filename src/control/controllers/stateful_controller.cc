@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "control/controllers/claim.h"
 #include "control/controllers/object_util.h"
 #include "control/controllers/runtime_classes.h"
 #include "control/controllers/storage/volume_data.h"
@@ -158,10 +159,8 @@ Status StatefulController::keep_owners(const api::Object& owner, const Json& set
     Json claim = there->json();
     auto owners = owners_of_claim(set, pod, claim);
     if (!owners) continue;
-    // The garbage collector may just have orphaned the claim, and the cache may not show the set's deletion yet.
-    const Result<api::ObjectPtr> live = client().get(api::kStatefulSets, owner.meta().ns, owner.meta().name);
-    if (!live) return live.error().is(Reason::kNotFound) ? Status() : live.error();
-    if ((*live)->meta().uid != owner.meta().uid || (*live)->meta().deleting) return {};
+    // The garbage collector may just have orphaned the claim.
+    if (!TRY(owner_lives(client(), api::kStatefulSets, owner.meta()))) return {};
     if (owners->empty()) claim["metadata"].erase("ownerReferences");
     else claim["metadata"]["ownerReferences"] = std::move(*owners);
     const auto updated = client().update(api::kPersistentVolumeClaims, owner.meta().ns, std::move(claim));
