@@ -70,9 +70,10 @@ void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
     const char* key = key_of_items(wanted, items, rest);
     for (size_t i = 0; i < wanted.size(); ++i) {
       if (step != "/*" && step.substr(1) != std::to_string(i)) continue;
-      const auto corresponds = [&](size_t j) { return key == nullptr ? j == i : items[j][key] == wanted[i][key]; };
-      for (size_t j = 0; j < items.size(); ++j)
-        if (corresponds(j)) take_live_value(wanted[i], items[j], rest);
+      const auto has_same_key = [&](const Json& item) { return item[key] == wanted[i][key]; };
+      const size_t j =
+          key == nullptr ? i : static_cast<size_t>(std::ranges::find_if(items, has_same_key) - items.begin());
+      if (j < items.size()) take_live_value(wanted[i], items[j], rest);
     }
     return;
   }

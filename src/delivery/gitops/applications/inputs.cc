@@ -172,6 +172,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   Release release = TRY(Release::of(std::move(rendered->objects)));
   if (!rendered->repeatable && std::ranges::any_of(release.items, runs_to_completion, &Release::Item::id)) {
     cluster.seed += " of names";
+    cluster.describes_release = false;
     mark_random_names(release, TRY(renderer.render(files, recipe, cluster, secret_values)).objects);
   }
   release.files = std::move(rendered->files);

@@ -274,7 +274,7 @@ class ApplicationPass {
   Result<Health> await_schedules();
   Result<Health> continue_restored_release();
   Result<Health> recreate_what_hooks_expect(const SavedRelease& saved);
-  Result<bool> has_completed_before_restore(const Release::Item& job, bool runs_in_upgrades);
+  Result<bool> has_completed_before_restore(const Release::Item& job, bool has_ttl);
 
   void note_inputs();
   bool defines_application(const ObjectId& id) const;

@@ -91,7 +91,7 @@ std::optional<Health> ApplicationPass::result_of_deleted_job(const Release::Item
   if (!live || !live->is_null()) return std::nullopt;
   if (record_.jobs.is_skipped(digest)) return Health();
   const bool has_ttl = has_job_ttl(item);
-  const Result<bool> is_restored = has_completed_before_restore(item, has_ttl || item.has_random_name);
+  const Result<bool> is_restored = has_completed_before_restore(item, has_ttl);
   if (!is_restored) return trouble(is_restored.error());
   if (*is_restored) return Health();
   // Earlier versions recorded no results, and neither did they record the tool.

@@ -293,24 +293,27 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
 }
 
 // A Job without a TTL would still exist on the replaced machine, so later upgrades do not create it either.
-Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool runs_in_upgrades) {
+Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& job, bool has_ttl) {
   const std::string digest = shared_.releases.digest(job.text);
+  const auto count_as_completed = [&] {
+    if (job.has_random_name) record_.jobs.skip(digest);  // Otherwise drift repair would create it.
+    else record_.jobs.set(digest, Health());
+    return true;
+  };
   if (record_.occasion == "install" && !record_.healthy.empty() && !record_.jobs.find(digest) &&
       !has_chosen_for_move(*current_, kRunInstallHooks) &&
       TRY(skip_interrupted_job(shared_.context.client, application_, *current_, job.id))) {
     tell(true, "JobSkipped", job.id.text() + " is not created again, because it may have run before the backup");
-    record_.jobs.set(digest, Health());
-    return true;
+    return count_as_completed();
   }
+  const bool runs_in_upgrades = has_ttl || job.has_random_name;
   if (runs_in_upgrades && !record_.healthy.empty()) return false;
   const RestoredRelease restored =
       TRY(RestoredRelease::read(shared_.context.client, api::make_key(self_.ns, self_.name)));
   if (restored.adopter != self_.uid || !restored.has_completed(job)) return false;
   if (!restored.merged().jobs.contains(job.id.key()) && !record_.jobs.find(digest))
     tell(true, "JobSkipped", job.id.text() + " is not run, because it may have run before the backup");
-  if (job.has_random_name) record_.jobs.skip(digest);  // Otherwise drift repair would create it.
-  else record_.jobs.set(digest, Health());
-  return true;
+  return count_as_completed();
 }
 
 Result<Health> ApplicationPass::recreate_what_hooks_expect(const SavedRelease& saved) {

@@ -14,6 +14,8 @@ from lib import MERGE, Server
 Object = dict[str, Any]
 CHARTS = "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts/"
 APPS = "/apis/skerry.io/v1/namespaces/kube-system/applications/"
+TOOL_VERSIONS = {"GitRepository": "source.toolkit.fluxcd.io/v1", "Kustomization": "kustomize.toolkit.fluxcd.io/v1",
+                 "HelmRelease": "helm.toolkit.fluxcd.io/v2", "Application": "argoproj.io/v1alpha1"}
 
 
 def resource(version: str, kind: str, name: str, notes: Mapping[str, str] | None = None, **rest: Any) -> Object:
@@ -38,6 +40,13 @@ def deployment(name: str, image: str = "none", notes: Mapping[str, str] | None =
 
 def documents(*objects: Object) -> str:
     return "".join(f"---\n# A comment makes Helm read it as YAML.\n{json.dumps(one)}\n" for one in objects)
+
+
+def create(server: Server, kind: str, name: str, ns: str = "default", **spec: Any) -> None:
+    """An object of Flux or Argo CD, as soon as its kind is served."""
+    version = TOOL_VERSIONS[kind]
+    path = f"/apis/{version}/namespaces/{ns}/{kind.lower().replace('ory', 'orie')}s"
+    server.until(f"the {kind} {name} is created", lambda: server.admin("POST", path, resource(version, kind, name, spec=spec))[0] == 201)
 
 
 def chart_archive(objects: Sequence[Object]) -> bytes:

@@ -1,17 +1,10 @@
 #!/usr/bin/env python3
 """Flux's disableWaitForJobs, and the sync options with which Argo CD runs a plain Job at every sync."""
-from applying import config_map, documents, finish_pods, job, resource
+from applying import config_map, create, documents, finish_pods, job
 from follower import APPS, CORE, Follower, git
 from lib import check, done
 
-VERSIONS = {"gitrepositories": ("source.toolkit.fluxcd.io/v1", "GitRepository"), "helmreleases": ("helm.toolkit.fluxcd.io/v2", "HelmRelease"),
-            "applications": ("argoproj.io/v1alpha1", "Application")}
 OPTIONS = "argocd.argoproj.io/sync-options"
-
-
-def create(plural, name, ns="default", **spec):
-    version, kind = VERSIONS[plural]
-    s.until(f"the {kind} is created", lambda: s.admin("POST", f"/apis/{version}/namespaces/{ns}/{plural}", resource(version, kind, name, spec=spec))[0] == 201)
 
 
 def end_pod(name, phase):
@@ -27,8 +20,8 @@ def argo_files(value, *more):
 git.commit({"chart/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", "chart/templates/a.yaml": documents(job("seed", "Pending")), **argo_files("1")})
 s = Follower("--gitops-kinds", "flux,argo-cd")
 runs = finish_pods(s)
-create("gitrepositories", "work", url=git.url(), ref={"branch": "main"})
-create("helmreleases", "till", chart={"spec": {"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "work"}, "reconcileStrategy": "Revision"}},
+create(s, "GitRepository", "work", url=git.url(), ref={"branch": "main"})
+create(s, "HelmRelease", "till", chart={"spec": {"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "work"}, "reconcileStrategy": "Revision"}},
        upgrade={"disableWaitForJobs": True, "remediation": {"retries": 1}})
 s.becomes("an installation waits for its Job", "Progressing", name="hr.default.till", says="Job default/seed")
 end_pod("seed", "Succeeded")
@@ -41,7 +34,7 @@ s.until("and so does the Job's failure", lambda: s.get(APPS + "hr.default.till")
 check(s.get(APPS + "hr.default.till")["status"]["progress"]["occasion"] == "upgrade", "which rolls nothing back")
 
 s.namespace("argocd")
-create("applications", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, syncPolicy={"automated": {"selfHeal": True}},
+create(s, "Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, syncPolicy={"automated": {"selfHeal": True}},
        destination={"name": "in-cluster", "namespace": "default"})
 
 

@@ -2,16 +2,12 @@
 """A chart gives Jobs random names so that each upgrade runs them."""
 import shutil
 
-from applying import config_map, documents, finish_pods, job, resource
+from applying import config_map, create, documents, finish_pods, job
 from follower import Follower, git
 from lib import check, done
 
 RANDOM = "-{{ randAlphaNum 5 | lower }}"
 KEPT_HOOK = {"helm.sh/hook": "post-install,post-upgrade", "helm.sh/hook-delete-policy": "hook-failed"}
-
-
-def create(version, kind, plural, name, **spec):
-    s.until(f"the {kind} is created", lambda: s.admin("POST", f"/apis/{version}/namespaces/default/{plural}", resource(version, kind, name, spec=spec))[0] == 201)
 
 
 def chart(value):
@@ -29,8 +25,8 @@ def runs_after(what, commit=""):
 git.commit(chart("1"))
 s = Follower("--gitops-kinds", "flux")
 runs = finish_pods(s)
-create("source.toolkit.fluxcd.io/v1", "GitRepository", "gitrepositories", "work", url=git.url(), ref={"branch": "main"})
-create("helm.toolkit.fluxcd.io/v2", "HelmRelease", "helmreleases", "till",
+create(s, "GitRepository", "work", url=git.url(), ref={"branch": "main"})
+create(s, "HelmRelease", "till",
        chart={"spec": {"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "work"}, "reconcileStrategy": "Revision"}})
 check(runs_after("the chart is installed") == [1, 1, 1, 1], f"each Job has run: {runs}")
 check(runs_after("it is upgraded", s.push(chart("2"))) == [2, 2, 2, 1], f"those with random names have run again: {runs}")

@@ -1,24 +1,17 @@
 #!/usr/bin/env python3
 """The settings and annotations with which users of Flux and Argo CD protect objects, ignore drift, and skip or repeat hooks."""
-from applying import config_map, deployment, documents, finish_pods, job, resource
+from applying import config_map, create, deployment, documents, finish_pods, job, resource
 from follower import APPS, CORE, DEPLOYMENTS, Follower, git
 from lib import check, done
 
-VERSIONS = {"GitRepository": "source.toolkit.fluxcd.io/v1", "Kustomization": "kustomize.toolkit.fluxcd.io/v1",
-            "HelmRelease": "helm.toolkit.fluxcd.io/v2", "Application": "argoproj.io/v1alpha1"}
 SOURCE = {"kind": "GitRepository", "name": "work"}
 POLICY, HOOK = "kustomize.toolkit.fluxcd.io/", "helm.sh/hook"
 RELEASE = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/default/helmreleases/till"
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 
 
-def create(kind, name, ns="default", **spec):
-    path = f"/apis/{VERSIONS[kind]}/namespaces/{ns}/{kind.lower().replace('ory', 'orie')}s"
-    s.until(f"the {kind} {name} is created", lambda: s.admin("POST", path, resource(VERSIONS[kind], kind, name, spec=spec))[0] == 201)
-
-
 def create_release(reason="Synced", **spec):
-    create("HelmRelease", "till", chart={"spec": {"chart": "./chart", "sourceRef": SOURCE, "reconcileStrategy": "Revision"}}, **spec)
+    create(s, "HelmRelease", "till", chart={"spec": {"chart": "./chart", "sourceRef": SOURCE, "reconcileStrategy": "Revision"}}, **spec)
     s.becomes("and is " + reason, reason, name="hr.default.till")
 
 
@@ -70,8 +63,8 @@ git.commit({"chart/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", 
                                       labeled(config_map("once"), "ssa", "IfNotPresent"), with_pod(deployment("till", replicas=0), serviceAccountName="own"))})
 s = Follower("--gitops-kinds", "flux,argo-cd")
 runs = finish_pods(s)
-create("GitRepository", "work", url=git.url(), ref={"branch": "main"})
-create("Kustomization", "plain", sourceRef=SOURCE, path="plain", prune=True, wait=True, targetNamespace="default")
+create(s, "GitRepository", "work", url=git.url(), ref={"branch": "main"})
+create(s, "Kustomization", "plain", sourceRef=SOURCE, path="plain", prune=True, wait=True, targetNamespace="default")
 s.becomes("and applied", "Synced", name="ks.default.plain")
 for name in "vendored", "each":
     s.must("DELETE", CORE + "configmaps/" + name)
@@ -160,11 +153,11 @@ git.commit({"optional/Chart.yaml": "{apiVersion: v2, name: optional, version: 1.
             "optional/templates/b.yaml": '{{ if has "bitnami.com/v1" .Capabilities.APIVersions }}\n' + documents(config_map("optional")) + "{{ end }}",
             "argo/a.yaml": documents(resource("bitnami.com/v1", "SealedSecret", "key"), config_map("later", notes={"argocd.argoproj.io/sync-wave": "1"}))})
 ARGO = {"syncPolicy": {"automated": {"selfHeal": True}}, "destination": {"name": "in-cluster", "namespace": "default"}}
-create("Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
+create(s, "Application", "optional", "argocd", source={"repoURL": git.url(), "path": "optional"}, **ARGO)
 s.becomes("and synced", "Synced", name="argo-optional")
 for name in "unhealed", "waiting":
     s.namespace(name)
-    create("Application", name, "argocd", source={"repoURL": git.url(), "path": "optional"}, syncPolicy={"automated": {}},
+    create(s, "Application", name, "argocd", source={"repoURL": git.url(), "path": "optional"}, syncPolicy={"automated": {}},
            destination={"name": "in-cluster", "namespace": name})
     s.becomes("without self-heal", "Synced", name="argo-" + name)
 before = (s.value("always"), len(runs))
@@ -183,7 +176,7 @@ s.until("which is healthy", lambda: s.get(APPS + "argo-unhealed")["status"]["hea
 s.until("the other one still lacks it", lambda: s.get(APPS + "argo-waiting")["status"]["health"] == "Missing")
 s.push({"README.md": "unrelated"})
 s.until("until the next commit", lambda: s.get("/api/v1/namespaces/waiting/configmaps/optional"))
-create("Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
+create(s, "Application", "shop", "argocd", source={"repoURL": git.url(), "path": "argo"}, **ARGO, ignoreDifferences=[
            {"kind": "ConfigMap", "managedFieldsManagers": ["operator"]},
            {"group": "*.example", "kind": "*", "jsonPointers": ["/data"]}, {"kind": "ConfigMap", "namespace": "other", "jsonPointers": ["/data"]}])
 s.becomes("Argo CD's next wave waits for a SealedSecret", "Progressing", name="argo-shop", says="SealedSecret default/key")
