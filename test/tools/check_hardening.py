@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 
 # On arm64, GCC writes build attributes instead of a note, and Debian 12's readelf cannot decode those.
-CONTROL_FLOW_FLAGS = {"amd64": "-fcf-protection=full", "arm64": "-mbranch-protection=standard"}
+CONTROL_FLOW_MARKS = {"amd64": "IBT, SHSTK", "arm64": "-mbranch-protection=standard"}
 
 
 def readelf(path: str, *flags: str) -> str:
@@ -29,7 +29,7 @@ def missing_in_library(arch: str, path: str) -> Iterator[str]:
     """Judges by the recorded compiler flags, and by the calls that the macros cause."""
     flags, symbols = readelf(path, "--string-dump=.GCC.command.line"), readelf(path, "--syms")
     yield from (flag for flag in ("-fstack-protector-strong", "-fstack-clash-protection") if flag not in flags)
-    if CONTROL_FLOW_FLAGS.get(arch, "") not in flags:
+    if CONTROL_FLOW_MARKS.get(arch, "") not in flags + readelf(path, "--notes"):
         yield "control-flow protection"
     # ISA-L has no call for which the compiler adds a check.
     if not re.search(r"UND __\w+_chk$", symbols, re.M) and not path.endswith("/libisal.a"):
