@@ -32,23 +32,21 @@ class Packer {
       return Error(Reason::kInvalid, name.substr(0, 200) + "... is nested too deeply");
     if (depth == 0) device_ = st.st_dev;
     if (S_ISSOCK(st.st_mode)) return {};
-    if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0)
-      return put(archive::tar_header({.name = name,
-                                      .type = archive::TarEntry::kCharDevice,
-                                      .mode = st.st_mode & 07777,
-                                      .uid = st.st_uid,
-                                      .gid = st.st_gid}));
-    // On some file systems a file may have a device of its own, but no folder.
-    if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode) || (S_ISDIR(st.st_mode) && st.st_dev != device_)) {
-      ++left_out;
-      return {};
-    }
     archive::TarEntry item{.name = name,
                            .mode = st.st_mode & 07777,
                            .uid = st.st_uid,
                            .gid = st.st_gid,
                            .time_s = st.st_mtim.tv_sec,
                            .time_ns = st.st_mtim.tv_nsec};
+    if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0) {
+      item.type = archive::TarEntry::kCharDevice;
+      return put(archive::tar_header(item));
+    }
+    // On some file systems a file may have a device of its own, but no folder.
+    if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode) || (S_ISDIR(st.st_mode) && st.st_dev != device_)) {
+      ++left_out;
+      return {};
+    }
     if (!S_ISDIR(st.st_mode) && st.st_nlink > 1)
       if (const auto [first, is_first] = linked_.try_emplace(st.st_ino, name); !is_first) {
         item.type = archive::TarEntry::kHardLink;
