@@ -205,6 +205,9 @@ class Restorer {
     if (kind_of(object) != "ReplicaSet.apps" || is_worth_restoring(object, {})) return false;
     const Json owners = known_owners(object);
     if (owners.empty()) return true;
+    const Json deployment =
+        TRY(cluster_.ask("GET", TRY(path_for(owners.front())) + "/" + url_encode(json::str(owners.front(), "name"))));
+    if (!json::boolean(deployment, {"spec", "paused"})) return true;
     bool has_other = false;
     TRY(cluster_.for_each(path, [&](const Json& live) {
       const auto is_saved = [&](const Json* saved) { return name_of(*saved) == name_of(live); };

@@ -32,4 +32,17 @@ check(images() == ["till:1"], f"it runs the image that it had, not the one that 
 replace_deployment("till:3")
 backup("restore", archive)
 check(images() == ["till:3"], f"an existing Deployment gets no older ReplicaSet: {images()}")
+
+server.kubectl("patch", "deployment", "web", "-p", '{"spec": {"revisionHistoryLimit": 0}}')
+server.kubectl("set", "image", "deployment/web", "till=till:4")
+server.until("a rollout has begun, which cannot finish without a node", lambda: sorted(images()) == ["till:3", "till:4"])
+server.kubectl("rollout", "pause", "deployment", "web")
+archive = temp_dir() + "/rollout.tar.gz"
+backup("create", "default", archive)
+server.kubectl("scale", "deployment", "web", "--replicas", "0")
+server.kubectl("rollout", "resume", "deployment", "web")
+server.until("the rollout is finished", lambda: images() == ["till:4"])
+server.kubectl("patch", "deployment", "web", "-p", '{"spec": {"revisionHistoryLimit": 5}}')
+backup("restore", archive)
+check(images() == ["till:4"], f"a resumed Deployment gets no older ReplicaSet: {images()}")
 done()
