@@ -328,6 +328,16 @@ void ScheduleRun::free_space(const Schedule& schedule) {
   prune(schedule, true);
 }
 
+// After a failed backup, the namespace's last state may be an older backup to which a user has returned.
+StoredBackups ScheduleRun::prunable(const Schedule& schedule, bool backup_has_failed) {
+  StoredBackups backups = plan(schedule).prunable();
+  if (!backup_has_failed || backups.empty() || newest_backup(backups_.stored()) == nullptr) return backups;
+  const Result<StoredBackup> last = backups_.last_state();
+  if (!last && !last.error().is(Reason::kInvalid)) return {};
+  if (last) std::erase_if(backups, [&](const StoredBackup& backup) { return backup.name() == last->name(); });
+  return backups;
+}
+
 void ScheduleRun::prune(const Schedule& schedule, bool is_full) {
   // The next backup prunes again.
   if (status_.text("verificationError").empty()) {
@@ -340,7 +350,7 @@ void ScheduleRun::prune(const Schedule& schedule, bool is_full) {
     });
     // After a week, the repository finds the older ones by itself.
     if (names.size() > kMostPartlyDeleted) names.erase(names.begin(), names.end() - kMostPartlyDeleted);
-    for (const StoredBackup& backup : plan(schedule).prunable()) names.push_back(backup.name());
+    for (const StoredBackup& backup : prunable(schedule, is_full)) names.push_back(backup.name());
     const bool is_needed = is_full || !names.empty() || !status_.text("pruneError").empty();
     // This lets it resume after a power cut. A full disk may refuse the write, and needs the pruning most.
     (void)status_.begin_pruning(names, backups_.stored(), name_);

@@ -72,6 +72,7 @@ class ScheduleRun {
   Status back_up(const Schedule& schedule);
   VerificationPlan plan(const Schedule& schedule) const;
   void verify();
+  StoredBackups prunable(const Schedule& schedule, bool backup_has_failed);
   void prune(const Schedule& schedule, bool is_full);
   void free_space(const Schedule& schedule);
   Status fail(const char* state, const std::string& message);
