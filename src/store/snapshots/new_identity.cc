@@ -61,6 +61,10 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
          name == "skerry-hub-identity" || name == api::pod_certificates::kSpiffeSecret || is_k3s_node_secret(secret)))
       secret = nullptr;
   }));
+  // Otherwise a copy would write to the site's scheduled backups, and prune them.
+  TRY(change_objects(store, "configmaps/kube-system/site-status", [](Json& map) {
+    if (json::str(map, {"metadata", "name"}) == "site-status") map = nullptr;
+  }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
     if (json::str(object, {"metadata", "name"}) == "kube-system") object["metadata"]["uid"] = identity;
   });

@@ -16,8 +16,8 @@ inline constexpr const char* kSiteKeySecret = "skerry-site-key";
 Status change_objects(store::Store& store, const std::string& prefix, const std::function<void(Json&)>& change);
 
 // Takes out of a store that nobody serves what ties it to the machines and credentials of its cluster: nodes and their
-// passwords, join tokens, requests for certificates, and the tokens in service accounts' Secrets, which are made anew.
-// The namespace kube-system gets `identity` as its uid.
+// passwords, a site's status, join tokens, requests for certificates, and the tokens in service accounts' Secrets,
+// which are made anew. The namespace kube-system gets `identity` as its uid.
 Status give_new_identity(store::Store& store, const std::string& identity);
 
 }  // namespace skerry::backup

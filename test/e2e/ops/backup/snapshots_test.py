@@ -86,6 +86,7 @@ s3.ahead = 0
 # ---- by hand
 code, _, node_certificate = a.join("old-node")
 a.must("POST", NODES, {"metadata": {"name": "old-node"}})
+a.must("POST", SYSTEM + "/configmaps", {"metadata": {"name": "site-status"}, "data": {"site": "north"}})
 limited, account = a.skerry("token", "create").stdout.split()[0], a.account_token(role="view")
 for i in range(8):
     a.must("POST", MAPS, {"metadata": {"name": "noise-%d" % i}, "binaryData": {"x": base64.b64encode(os.urandom(700_000)).decode()}})
@@ -179,6 +180,7 @@ check("FAILED" not in snapshot(c, "restore", c.dir + "/fetched", "--new-identity
 c.run("server", "--cluster-init")
 check(count(c) == "late" and c.must("GET", SECRETS + "/pin")["data"]["pin"] == "NDcxMQ==", "all objects are there")
 check(c.must("GET", SYSTEM)["metadata"]["uid"] != cluster and c.must("GET", NODES)["items"] == [], "it is another cluster, without nodes")
+check(c.admin("GET", SYSTEM + "/configmaps/site-status")[0] == 404, "nor is it the site whose scheduled backups it would prune")
 old_admin = (a.data + "/server/tls/client-admin.crt", a.data + "/server/tls/client-admin.key")
 check([c.call("GET", MAPS + "/count", **who)[0] for who in ({"cert": old_admin}, {"cert": node_certificate}, {"token": account})] == [401] * 3,
       "no old certificate or token gets in")
