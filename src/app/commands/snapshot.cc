@@ -79,16 +79,19 @@ Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const
     return {};
   }
   backup::SnapshotSettings keep = TRY(snapshot_settings(options));
-  const std::string cluster = snapshots.of_store().cluster;
+  const backup::SnapshotFile store = snapshots.of_store();
+  const std::string& cluster = store.cluster;
+  const int64_t revision = store.revision > 0 ? store.revision : INT64_MAX;  // That of an etcd is not known here.
   if (keep.here.count == 0 || cluster.empty())
     return Error(Reason::kBadRequest,
                  "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
                  "delete` instead");
   for (const std::string& saved_kind : saved_kinds) {
     keep.here.saved_kind = keep.in_bucket.saved_kind = saved_kind;
-    TRY(snapshots.folder().prune(cluster, keep.here));
+    TRY(snapshots.folder().prune(cluster, revision, keep.here));
     if (bucket) {
-      const backup::SnapshotFiles there = TRY(backup::list_snapshots(*bucket, cluster));
+      const backup::SnapshotFiles there =
+          backup::up_to_revision(TRY(backup::list_snapshots(*bucket, cluster)), revision);
       TRY(backup::prune_bucket(*bucket, snapshots.folder(), there,
                                backup::superfluous(there, cluster, keep.in_bucket, now)));
     }

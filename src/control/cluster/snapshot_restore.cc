@@ -84,6 +84,15 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   for (const backup::SnapshotFile& file : known)
     if (wish.name == "latest" && !file.in_bucket && file.cluster.empty() && file.taken > chosen->taken)
       LOG_WARN("snapshot", file.name << " is newer than " << chosen->name << ", but its cluster ID cannot be read");
+  const backup::SnapshotFile* last = &*chosen;
+  for (const backup::SnapshotFile& file : known)
+    if (file.cluster == last->cluster && file.revision < chosen->revision && file.taken > last->taken) last = &file;
+  if (wish.name == "latest" && last != &*chosen)
+    LOG_WARN(
+        "snapshot",
+        last->name
+            << " has a later time than " << chosen->name
+            << ", but a lower revision. If an older datastore was put back in between, restore that snapshot instead");
   const auto source = chosen->in_bucket ? remote->get(backup::name_in_bucket(*chosen))
                                         : archive::open_source(folder_.path_of(chosen->name));
   if (const Status copied = source ? archive::save_to_file(*source, to) : source.error(); !copied)

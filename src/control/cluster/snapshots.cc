@@ -119,8 +119,8 @@ void Snapshots::before_upgrade(const std::string& build) const {
     }();
     if (saved) LOG_INFO("server", "snapshot " << saved->name << " taken");
     else LOG_WARN("server", "no snapshot was taken: " << saved.error().message);
-    if (saved) (void)folder_.prune(cluster(), keep);  // the keeper tries again, and tells
-    if (!saved && in_etcd) return;                    // it may be away, and then this start fails
+    if (saved) (void)folder_.prune(cluster(), saved->revision, keep);  // the keeper tries again, and tells
+    if (!saved && in_etcd) return;                                     // it may be away, and then this start fails
   }
   if (Status written = os::write_file_atomic(record, build + "\n", 0600); !written)
     LOG_WARN("server", written.error().message);

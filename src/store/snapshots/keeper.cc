@@ -70,9 +70,10 @@ Status SnapshotKeeper::take_and_prune() {
   const SnapshotSettings& settings = parts_.settings;
   const WallTime now = clock_.now();
   const std::string cluster = parts_.cluster();
-  const SnapshotFiles files = parts_.folder.list();
-  const SnapshotFile* newest = newest_of(files, cluster);
+  const SnapshotFiles listed = parts_.folder.list();
   const int64_t revision = parts_.store.revision();
+  const SnapshotFiles files = up_to_revision(listed, revision);
+  const SnapshotFile* newest = newest_of(files, cluster);
   // What was due while the server was off is made up for.
   if (here_.newest_s == 0 && newest) served_ = std::min(served_, newest->taken);
   here_.newest_s = unix_seconds(newest);
@@ -89,7 +90,7 @@ Status SnapshotKeeper::take_and_prune() {
   }
   // The snapshot stays due on a follower until it is sure of a leader, because it may be elected itself.
   if (due && (leads || (due_at <= now - kLeaderLook && !parts_.store.out_of_touch_since()))) served_ = now;
-  return parts_.folder.prune(cluster, settings.here);
+  return parts_.folder.prune(cluster, parts_.store.revision(), settings.here);
 }
 
 void SnapshotKeeper::send() {
@@ -119,11 +120,11 @@ Status SnapshotKeeper::catch_up() {
   if (cluster.empty()) return {};
   if (!doubtful_.empty() && bucket.remove(doubtful_)) doubtful_.clear();
   SnapshotFiles there = TRY(list_snapshots(bucket, cluster));
-  // What is ahead of the store was taken before an older one was restored. It neither goes nor takes others' places.
-  std::erase_if(there, [&](auto& f) { return f.revision > parts_.store.revision() || name_in_bucket(f) == doubtful_; });
+  there = up_to_revision(std::move(there), parts_.store.revision());
+  std::erase_if(there, [&](auto& f) { return name_in_bucket(f) == doubtful_; });
   in_bucket_.newest_s = unix_seconds(newest_of(there, cluster));
   SnapshotFiles here = parts_.folder.list();
-  std::erase_if(here, [&](auto& f) { return f.revision > parts_.store.revision(); });
+  here = up_to_revision(std::move(here), parts_.store.revision());
   Status sent;
   std::string newest_sent;
   for (const SnapshotFile& file : unsent(here, there, cluster, keep, clock_.now())) {

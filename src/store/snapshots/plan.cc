@@ -77,6 +77,11 @@ std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name) {
   return file;
 }
 
+SnapshotFiles up_to_revision(SnapshotFiles files, int64_t revision) {
+  std::erase_if(files, [&](const SnapshotFile& file) { return file.revision > revision; });
+  return files;
+}
+
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now) {
   SnapshotFiles gone;
   size_t place = 0, upgrades = 0, regular = 0;

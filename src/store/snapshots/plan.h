@@ -36,6 +36,10 @@ std::string kind_of_saved(const std::string& name);
 std::string name_in_bucket(const SnapshotFile& file);
 std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name);
 
+// Without those that are ahead of the store. They were taken before an older store was put back, so they neither
+// expire nor take the place of others.
+SnapshotFiles up_to_revision(SnapshotFiles files, int64_t revision);
+
 struct Retention {
   size_t count = 0;
   seconds age{0};            // 0: any

@@ -102,8 +102,9 @@ Result<SnapshotFile> SnapshotFolder::add(const std::string& kind,
   return describe(name);
 }
 
-Status SnapshotFolder::prune(const std::string& cluster, Retention keep) const {
-  const SnapshotFiles files = list(), expired = superfluous(files, cluster, keep, clock_.now());
+Status SnapshotFolder::prune(const std::string& cluster, int64_t revision, Retention keep) const {
+  const SnapshotFiles files = up_to_revision(list(), revision),
+                      expired = superfluous(files, cluster, keep, clock_.now());
   const auto newest = expired.empty() ? std::nullopt : newest_of_series(files, expired.front());
   if (!newest) return {};
   if (const auto checked = store::check_snapshot(path_of(newest->name)); !checked)

@@ -27,8 +27,8 @@ class SnapshotFolder {
   // with `kind`. One writes at a time, and is not waited for without end: a suspended `skerry snapshot save` must not
   // keep the server from starting or stopping.
   Result<SnapshotFile> add(const std::string& kind, const std::function<Status(const std::string&)>& write) const;
-  // Deletes nothing unless the newest automatic snapshot is intact.
-  Status prune(const std::string& cluster, Retention keep) const;
+  // Deletes nothing unless the newest automatic snapshot is intact. `revision` is the store's.
+  Status prune(const std::string& cluster, int64_t revision, Retention keep) const;
 
  private:
   SnapshotFile describe(const std::string& name) const;
