@@ -133,7 +133,10 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
   if (request.verb == api::Verb::kGet) return p_.registry.execute(row, std::move(request), hooks);
   // The body goes to the registry; admission looks at the rest.
   Json body = std::move(request.body);
-  const api::Request asked = request;
+  api::Request asked = request;
+  // ClaimReference needs the status of an export, which server-side apply drops.
+  if (request.patch_type == api::PatchType::kApply && request.gvr == api::kPersistentVolumes)
+    asked.body["status"] = json::find(body, "status");
   request.body = std::move(body);
   hooks.mutate = [&](api::Verb operation, Json& object, const Json* old, api::ManagedTexts managed) {
     return mutate({asked, *row, operation, &object, old, {}, managed}, object, passage);

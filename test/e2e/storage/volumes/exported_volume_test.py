@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
 """A PersistentVolume and its claim are exported, the datastore is rolled back, and the export is applied."""
+import json
+from pathlib import Path
+
 from e2e.storage.volumes.disks import CLAIMS, PODS, VOLUMES, Machine, of_claim, until
 from lib import MERGE, SKERRY, check, done, sh
 
@@ -38,6 +41,28 @@ check(s.run("second", "cat /v/order") == "sold", "the claim gets its data back")
 
 code, patched = s.admin("PATCH", path, {"spec": volume["spec"]}, headers=MERGE)
 check(code == 200 and patched["spec"]["claimRef"]["uid"] == uid, "applying the export again does not release the volume")
+
+
+def set_policy(policy):
+    s.patch(path, {"spec": {"persistentVolumeReclaimPolicy": policy}})
+
+
+def apply(value, *flags):
+    (file := Path(s.dir, "export.json")).write_text(json.dumps(value))
+    s.kubectl("apply", "-f", str(file), *flags)
+    return s.must("GET", VOLUMES + value["metadata"]["name"])
+
+
+bound = exported(path)
+set_policy("Retain")
 s.delete(PODS + "second", CLAIMS + "db")
-until("the volume goes with its claim", lambda: s.gone(path))
+until("the volume is released", lambda: s.must("GET", path)["status"]["phase"] == "Released")
+for flags in (), ("--server-side", "--force-conflicts"):
+    check(apply(bound, *flags)["spec"]["persistentVolumeReclaimPolicy"] == "Retain", f"an export from before the release does not delete it {flags}")
+    released = exported(path)
+    s.delete(path)
+    check(apply(released, *flags)["spec"]["claimRef"].get("uid") == uid, "the export of a released volume is not reserved for the next claim")
+    until("it is released again", lambda: s.must("GET", path)["status"]["phase"] == "Released")
+set_policy("Delete")
+until("its owner can still have it deleted", lambda: s.gone(path))
 done()
