@@ -90,8 +90,15 @@ void Heartbeats::answer(LinkId link, const Copy& from, const Message& ping, Mono
   } else {
     reply.type = MessageType::kPong;
     pinged_at_[from.node] = now;
-    if (ping.attached) granted_at_[from.node] = now;
-    else granted_at_.erase(from.node);
+    if (ping.attached) {
+      // After a reboot the primary's numbers begin again, and its last lease has expired.
+      const auto last = granted_at_.find(from.node);
+      const bool continues = last != granted_at_.end() && now - last->second < kTakeover;
+      granted_ping_[from.node] = std::max(ping.sequence, continues ? granted_ping_[from.node] : 0);
+      granted_at_[from.node] = now;
+    } else if (ping.sequence >= granted_ping_[from.node]) {  // An older one may arrive late, on an earlier connection.
+      granted_at_.erase(from.node);
+    }
   }
   links_.send(link, reply);
   links_.push();

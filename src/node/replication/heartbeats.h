@@ -81,6 +81,7 @@ class Heartbeats final : public LinkHandler {
   std::map<std::string, Peer> peers_;  // By node. Empty unless this copy is the primary.
   std::vector<LinkId> to_close_;
   std::map<std::string, MonoTime> pinged_at_, granted_at_;  // By node.
+  std::map<std::string, uint64_t> granted_ping_;            // By node: the `sequence` of the latest ping with a lease.
   uint64_t newer_term_ = 0;
   bool leased_ = false, expired_ = false;
 };

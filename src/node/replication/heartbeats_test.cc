@@ -53,5 +53,15 @@ TEST_CASE_FIXTURE(PingingPrimary, "heartbeats: a late answer from before a detac
   CHECK(heartbeats.begin_lease());
 }
 
+TEST_CASE_FIXTURE(PingingPrimary, "heartbeats: a late ping from before an attachment ends no granted lease") {
+  const Message first = ping(true), late = ping(false), attached = ping(true), detached = ping(false);
+  heartbeats.set_view({1, false, false, true, {{"b", "id-b"}}, {}});
+  heartbeats.on_message(2, "id-b", attached);
+  for (const Message& delayed : {first, late}) heartbeats.on_message(1, "id-b", delayed);
+  CHECK(heartbeats.has_granted_lease());
+  heartbeats.on_message(2, "id-b", detached);
+  CHECK_FALSE(heartbeats.has_granted_lease());
+}
+
 }  // namespace
 }  // namespace skerry::replication
