@@ -19,9 +19,6 @@ constexpr int kCheckpointsPerLog = 4;
 constexpr int kFramesPerWriteback = 64;
 constexpr uint64_t kAmpleDisk = 256 << 20;
 
-// A checkpoint that fails leaves the log intact, and the next one catches up.
-void checkpoint(Database& db) { (void)db.checkpoint(); }
-
 Result<Position> read_position(Database& db) {
   const int64_t term = TRY(db.number("SELECT value FROM meta WHERE name='log_term'"));
   const int64_t index = TRY(db.number("SELECT value FROM meta WHERE name='log_index'"));
@@ -83,6 +80,11 @@ void SqliteStore::log_has_grown(int frames) {
   std::lock_guard lock(queue_mutex_);
   (passes(step) ? wants_checkpoint_ : wants_writeback_) = true;
   queue_changed_.notify_one();
+}
+
+// One that fails leaves the log intact, and the next one catches up.
+void SqliteStore::checkpoint(Database& db) {
+  if (!db.checkpoint() && db.last_extended_code() == SQLITE_IOERR_FSYNC) sync_failed_ = true;
 }
 
 // A checkpoint begins by syncing SQLite's log, and the syncs of the Raft log wait behind those megabytes. So they go to
@@ -242,9 +244,19 @@ Result<uint64_t> SqliteStore::make_durable() {
   std::unique_lock turn(turn_);
   const uint64_t index = position_.index;
   const int64_t last = TRY(last_entry());
+  // The kernel reports a failed write only once, and does not repeat it. A checkpoint writes those pages elsewhere.
+  if (sync_failed_) {
+    TRY(writer_.run("PRAGMA busy_timeout=0"));  // Writes must not wait for a reader.
+    const Result<bool> emptied = empty_wal();
+    TRY(writer_.run("PRAGMA busy_timeout=" + std::to_string(DatabaseOptions().busy_timeout_ms)));
+    if (TRY(emptied)) sync_failed_ = false;
+  }
   turn.unlock();
-  TRY(sync_file(options_.path + "-wal"));
+  const Status synced = sync_file(options_.path + "-wal");
   turn.lock();
+  if (!synced) sync_failed_ = true;
+  TRY(synced);
+  if (sync_failed_) return Error(Reason::kServiceUnavailable, "a sync of the store's write-ahead log has failed");
   mark_.write(last);
   return index;
 }

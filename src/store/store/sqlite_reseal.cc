@@ -112,12 +112,8 @@ Status SqliteStore::remove_traces() {
                                                   std::to_string((2 * size + kLeftOnDisk) >> 20) + " MiB must be free");
   // All of it at once would take much memory.
   TRY(writer_.run("PRAGMA temp_store=FILE; VACUUM; PRAGMA temp_store=MEMORY"));
-  {
-    std::lock_guard lock(reader_mutex_);
-    auto checkpoint = TRY(Statement::prepare(writer_, "PRAGMA wal_checkpoint(TRUNCATE)"));
-    if (!TRY(checkpoint.step()) || checkpoint.integer(0) != 0)  // somebody reads an older state, a snapshot for example
-      return Error(Reason::kServiceUnavailable, "the store's write-ahead log still contains unencrypted data");
-  }
+  if (!TRY(empty_wal()))
+    return Error(Reason::kServiceUnavailable, "the store's write-ahead log still contains unencrypted data");
   return set_meta("traces", 0);
 }
 

@@ -145,6 +145,7 @@ class SqliteStore final : public Copy {
   Status begin_as_copy();
   void log_has_grown(int frames);
   void start_writeback();
+  void checkpoint(Database& db);
   void checkpoint_aside();
   Status write_as_copy(const Position& to, const std::function<Status()>& body);
   Status begin();
@@ -161,6 +162,7 @@ class SqliteStore final : public Copy {
   void forget(int64_t revision);
   bool tidy();
   Status give_back_space();
+  Result<bool> empty_wal();  // false: somebody reads an older state, a snapshot for example
   Status write_atomically(const std::function<Status()>& body);
 
   const SqliteOptions options_;
@@ -203,6 +205,7 @@ class SqliteStore final : public Copy {
   int frames_per_checkpoint_ = 0;
   std::atomic<int> frames_{0};  // in SQLite's log
   std::atomic<bool> wants_writeback_{false}, wants_checkpoint_{false};
+  std::atomic<bool> sync_failed_{false};  // since the log was last emptied
 
   Mutex reader_mutex_;
   Database reader_;

@@ -382,6 +382,12 @@ bool SqliteStore::tidy() {
   return done && more;
 }
 
+Result<bool> SqliteStore::empty_wal() {
+  std::lock_guard lock(reader_mutex_);
+  auto checkpoint = TRY(Statement::prepare(writer_, "PRAGMA wal_checkpoint(TRUNCATE)"));
+  return TRY(checkpoint.step()) && checkpoint.integer(0) == 0;
+}
+
 // Free pages are what the next writes use; more of them than history may ever take are of use to others.
 Status SqliteStore::give_back_space() {
   const int64_t taken = file_.bytes_taken();
