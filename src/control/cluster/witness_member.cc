@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "lib/base/log.h"
+#include "lib/base/machine_address.h"
 #include "lib/base/thread.h"
 #include "store/raft/witness/place.h"
+#include "store/raft_transport/wire.h"
 
 namespace skerry::app {
 
@@ -31,7 +33,12 @@ Status add_witness(raft::Node& node, const std::string& address, const std::stri
 
 std::vector<std::string> witness_warnings(const raft::witness::Report& report, const raft::Members& members) {
   std::vector<std::string> out;
-  if (!raft::witness::find_witness(members)) return out;
+  const raft::Member* witness = raft::witness::find_witness(members);
+  if (witness == nullptr) return out;
+  if (const auto place = peers::parse_endpoint(witness->address); place && may_be_a_machine(place->ip))
+    for (const raft::Member& member : members)
+      if (const auto host = peers::parse_endpoint(member.address); &member != witness && host && host->ip == place->ip)
+        out.push_back("the witness is on the host of " + member.name + ", so the cluster stops if that host fails");
   const auto name_of = [&](raft::MemberId id) {
     const raft::Member* member = raft::find_member(members, id);
     return member ? member->name : "a server";

@@ -14,6 +14,7 @@ struct Errands::Shared {
   std::optional<Done> done;
   std::optional<std::string> trouble;
   std::optional<MonoTime> away_since;  // in `go`
+  uint64_t recorded_term = 0;
   bool retired = false;
 
   void run(const Go& go, const Request& look, milliseconds look_every, const std::function<void()>& returned) {
@@ -28,6 +29,7 @@ struct Errands::Shared {
       changed.notify_all();
       if (retired) return;
       trouble = answer ? "" : answer.error().message;
+      if (answer) recorded_term = answer->record.term;
       if (request.ask != Ask::kLook) {
         done = Done{request, answer ? std::optional(*answer) : std::nullopt};
         lock.unlock();
@@ -72,6 +74,11 @@ std::optional<std::string> Errands::trouble(MonoTime now) const {
   const std::lock_guard lock(shared_->mutex);
   if (shared_->away_since && now - *shared_->away_since > seconds(3)) return "it hangs";
   return shared_->trouble;
+}
+
+uint64_t Errands::recorded_term() const {
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->recorded_term;
 }
 
 void Errands::retire() {

@@ -33,7 +33,8 @@ class Errands {
   std::optional<Done> take();
   // Of the last errand: "" if the witness answered, else why not. None until the first is back or overdue.
   std::optional<std::string> trouble(MonoTime now) const;
-  void retire();  // no more errands
+  uint64_t recorded_term() const;  // in the last answer
+  void retire();                   // no more errands
 
  private:
   struct Shared;

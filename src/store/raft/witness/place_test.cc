@@ -165,6 +165,8 @@ TEST_CASE("witness: shares whose locks stay on one machine are refused") {
   CHECK(!accepted("nfs", "rw,vers=3,nolock,local_lock=all"));
   CHECK(!accepted("nfs4", "rw,local_lock=posix", "/mnt/nas"));
   CHECK(!accepted("cifs", "rw,nobrl"));
+  CHECK(!accepted("cifs", "rw,cache=strict,nostrictsync"));
+  CHECK(!accepted("virtiofs", "rw"));
   CHECK(!accepted("fuse.sshfs", "rw"));
   CHECK(accepted("fuse.sshfs", "rw", "/mnt/nasty"));
 }

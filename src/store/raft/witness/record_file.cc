@@ -113,9 +113,16 @@ Status check_locks_are_shared(const std::string& folder, const std::vector<os::M
   // Of programs behind FUSE few pass locks on, and the kernel does not tell which.
   if (starts_with(holder->type, "fuse") && holder->type != "fuse.glusterfs" && holder->type != "fuse.ceph-fuse")
     return refuse(holder->type);
-  for (const std::string_view option : split(holder->options, ','))
-    for (const std::string_view local : {"nolock", "local_lock=all", "local_lock=posix", "nobrl", "cache=loose"})
+  for (const std::string_view within_guest : {"virtiofs", "9p", "vboxsf"})
+    if (holder->type == within_guest) return refuse(holder->type);
+  for (const std::string_view option : split(holder->options, ',')) {
+    for (const std::string_view local :
+         {"nolock", "local_lock=all", "local_lock=posix", "nobrl", "cache=loose", "cache=singleclient"})
       if (option == local) return refuse(option);
+    if (option == "nostrictsync")
+      return Error(Reason::kInvalid,
+                   holder->mount_point + " is mounted with nostrictsync: a power cut could undo a vote");
+  }
   return {};
 }
 

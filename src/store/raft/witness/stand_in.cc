@@ -82,6 +82,9 @@ StandIn::Words StandIn::advance(const Sight& sight) {
   if (lead_ && (!sight.leads || lead_->term != sight.term)) lead_.reset();
   if (sight.leads && !lead_) lead_ = Lead{sight.term, Pace(sight.now, options_.patience)};
   if (const auto done = errands_->take(); done && done->answer) take_answer(*done, sight, words);
+  // After a restore of both servers the record is ahead of them, and would refuse the survivor of the next failure.
+  if (const uint64_t recorded = lead_ ? errands_->recorded_term() : 0; recorded > sight.term)
+    words.later_term = recorded;
   if (lead_ && !transport_.is_outranked()) lead(sight, words);
   if (sight.has_leader) stale_.clear();
   tell_others(sight.now);
@@ -94,7 +97,6 @@ void StandIn::take_answer(const Errands::Done& done, const Sight& sight, Words& 
   if (asked.ask == Ask::kAlone) {
     if (!lead_ || lead_->term != asked.term) return;
     if (granted) lead_->granted = asked.era;
-    else if (record.term > sight.term) words.later_term = record.term;
     return;
   }
   const bool pre = asked.ask == Ask::kPreVote;

@@ -113,6 +113,15 @@ TEST_CASE("witness: without it and the other server no read is confirmed, and th
   CHECK(shop.write("together"));
 }
 
+TEST_CASE("witness: servers that were restored from images pass the term in its record before one of them fails") {
+  TwoBoxes shop;
+  const uint64_t term = shop[shop.leader()].leadership().term + 1000;
+  REQUIRE(answer_from_file(shop.share.path, {Ask::kAlone, shop.incarnation, shop.witness.id, 2, term, {term, 0}}));
+  REQUIRE(eventually([&] { return shop[shop.leader()].leadership().term > term; }));
+  shop.stop_one(true);
+  CHECK(shop.write("alone"));
+}
+
 TEST_CASE("witness: a dead server and the witness are replaced, and the cluster grows to three") {
   TwoBoxes shop;
   const MemberId dead = shop.stop_one(true);
