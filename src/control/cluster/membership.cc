@@ -177,6 +177,7 @@ Json Membership::list() const {
   if (status.leadership.leader == 0)
     warnings.push_back("this server knows of no leader: nothing can be written, and this list may be out of date");
   if (!status.trouble.empty()) warnings.push_back("this server cannot write: " + status.trouble);
+  for (const std::string& warning : status.warnings) warnings.push_back("this server: " + warning);
   out["warnings"] = warnings;
   for (const std::string& note : replica::unconfirmed_write_notes(state_file(layout_))) out["notes"].push_back(note);
   return out;

@@ -25,9 +25,9 @@ Status check_members(const Members& members, ChangeOp op, const Member& subject,
     answering += std::ranges::count(reachable, member.id) > 0;
   }
   if (answering <= voters / 2)
-    return Error(Reason::kServiceUnavailable, "after this change only " + std::to_string(answering) + " of " +
-                                                  std::to_string(voters) +
-                                                  " voters would be reachable, which is not a majority");
+    return Error(Reason::kServiceUnavailable,
+                 "after this change only " + std::to_string(answering) + " of " + std::to_string(voters) +
+                     " voters would be reachable and able to write, which is not a majority");
   return {};
 }
 

@@ -509,26 +509,36 @@ void Consensus::submit(uint64_t now, std::vector<LogEntry> entries) {
   absorb(now, entries, first);
 }
 
+bool Consensus::is_fit(MemberId member, uint64_t now) const {
+  return answers(member, now) && !(member == id() ? unfit_ : followers_.at(member).unfit);
+}
+
 bool Consensus::caught_up(MemberId member, uint64_t now) const {
-  return answers(member, now) && !followers_.at(member).unfit && match(member) >= committed_at_beat_;
+  return is_fit(member, now) && match(member) >= committed_at_beat_;
 }
 
 Result<bool> Consensus::change(uint64_t now, ChangeOp op, const Member& subject) {
   if (!can_change()) return false;
   const Member* member = find_member(members_, subject.id);
   if (op == ChangeOp::kPromote && member && member->kind == Kind::kLearner && !caught_up(subject.id, now)) return false;
-  std::vector<MemberId> reachable;
+  // The new members take effect at once. Unless a majority of them can store the entry, nothing commits any more.
+  const bool loses_vote =
+      op == ChangeOp::kRemove && member && member->kind != Kind::kLearner && answers(subject.id, now);
+  std::vector<MemberId> usable;
   for (const Member& each : members_)
-    if (answers(each.id, now)) reachable.push_back(each.id);
-  const Members next = TRY(plan_change(members_, op, subject, reachable));
+    if (loses_vote ? is_fit(each.id, now) : answers(each.id, now)) usable.push_back(each.id);
+  const Members next = TRY(plan_change(members_, op, subject, usable));
   if (next == members_) return true;
+  // Those may never get the snapshot that they need.
+  std::erase_if(usable, [&](MemberId each) { return !is_witness(each) && match(each) < log_.base(); });
+  if (loses_vote && !plan_change(members_, op, subject, usable)) return false;
   if (!find_member(next, id())) yield(now);  // the next leader is asked again
   else submit(now, {{term(), LogEntry::Type::kMembers, make_bytes(encode_members(next))}});
   return false;
 }
 
 bool Consensus::could_lead(const Member& member, uint64_t now) const {
-  return member.kind == Kind::kVoter && member.id != id() && answers(member.id, now) && !followers_.at(member.id).unfit;
+  return member.kind == Kind::kVoter && member.id != id() && is_fit(member.id, now);
 }
 
 bool Consensus::yield(uint64_t now) {

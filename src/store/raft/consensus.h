@@ -137,6 +137,7 @@ class Consensus {
   void lead(uint64_t now);
   void follow(uint64_t now);
   bool can_change() const { return takes_entries() && knows_commit() && log_.members_index() <= committed_; }
+  bool is_fit(MemberId member, uint64_t now) const;
   bool caught_up(MemberId member, uint64_t now) const;
   bool could_lead(const Member& member, uint64_t now) const;
   void go_on_yielding(uint64_t now);

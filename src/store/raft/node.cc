@@ -259,6 +259,8 @@ NodeStatus RunningNode::status() const {
   status.removed = removed_;
   status.trouble = !log_trouble_.empty() ? log_trouble_ : machine_trouble_;
   if (status.trouble.empty()) status.trouble = discard_trouble_;
+  for (const std::string& warning : {files_trouble_, transfers_.trouble()})
+    if (!warning.empty()) status.warnings.push_back(warning);
   status.syncs = syncs_;
   status.log_bytes = files_->bytes();
   return status;
@@ -342,8 +344,10 @@ Status RunningNode::change(ChangeOp op, const Member& subject, milliseconds time
 
   if (!last && !asked) return Error(Reason::kServiceUnavailable, "the servers have no leader (no quorum)");
   if (!last || !(last->granted || last->rejected))
-    return Error(Reason::kTimeout, op == ChangeOp::kPromote ? "the member has not caught up yet, or no majority answers"
-                                                            : "no majority has confirmed the change yet");
+    return Error(Reason::kTimeout,
+                 op == ChangeOp::kPromote
+                     ? "the member has not caught up yet, or no majority answers"
+                     : "no majority has confirmed the change yet, or a member that it needs waits for a snapshot");
   // Who asks again for a removal hears that there is no such member.
   if (last->rejected && !(op == ChangeOp::kRemove && was_member && last->rejected == 404)) {
     for (Reason reason : {Reason::kNotFound, Reason::kAlreadyExists, Reason::kServiceUnavailable})

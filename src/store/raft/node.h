@@ -112,7 +112,8 @@ struct NodeStatus {
   bool removed = false;   // this member has learned that it is none any more
   bool diverged = false;  // a leader lacks entries that this member knows to be committed; it no longer takes part
   std::string trouble;    // why the log or the state machine cannot be written; empty if they can
-  uint64_t syncs = 0;     // of the log, since the start
+  std::vector<std::string> warnings;  // what fails without stopping writes
+  uint64_t syncs = 0;                 // of the log, since the start
   uint64_t log_bytes = 0;
   witness::Report witness;
 };

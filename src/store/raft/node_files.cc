@@ -40,6 +40,7 @@ uint64_t RunningNode::files_due() {
 
 void RunningNode::tend_files() {
   if (transfers_.due() <= now_) transfers_.work(now_);
+  if (transfers_.asks_to_yield()) consensus_.yield(now_);
   if (transfers_.arrived() || (now_ < files_again_at_ && !files_trouble_.empty())) return;
   Status outcome = fetch();
   if (now_ >= files_again_at_) {

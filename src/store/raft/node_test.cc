@@ -192,6 +192,62 @@ TEST_CASE("raft: members are changed through any of them") {
   CHECK(eventually([&] { return cluster.servers[cluster.leader()].transport->peers().size() == 2; }));
 }
 
+TEST_CASE("raft: no voter is removed while the others have no majority that can write") {
+  Cluster cluster(3);
+  const MemberId failing = other_than(cluster.leader());
+  cluster.servers[failing].machine.fails = true;
+  REQUIRE(cluster.write("a"));
+  REQUIRE(eventually([&] { return !cluster[failing].status().trouble.empty(); }));
+  REQUIRE(cluster.write("b"));
+  // The leader has this answer after the member's trouble.
+  REQUIRE(eventually([&] {
+    const NodeStatus status = cluster[cluster.leader()].status();
+    return std::ranges::count(status.members, status.last_index, &MemberStatus::match) == 3;
+  }));
+  const MemberId healthy = other_than(failing);
+  const Status refused = cluster[healthy].remove_member(healthy, Cluster::kLong);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("only 1 of 2 voters"));
+  cluster.stop(healthy);  // A dead member can still be replaced.
+  const MemberId left = other_than(healthy);
+  CHECK(eventually([&] {
+    (void)cluster[left].remove_member(healthy, seconds(1));
+    return cluster.all_know_voters(2);
+  }));
+}
+
+TEST_CASE("raft: no voter is removed while the remaining majority waits for a snapshot") {
+  Cluster cluster(3);
+  const MemberId away = other_than(cluster.leader()), healthy = other_than(away);
+  cluster.stop(away);
+  REQUIRE(cluster.write("a"));
+  REQUIRE(cluster.agree("a"));
+  for (const MemberId id : {healthy, other_than(healthy)}) {
+    cluster.servers[id].machine.fails_to_save = true;
+    REQUIRE(cluster[id].cut_log());
+  }
+  cluster.start(away);
+  REQUIRE(eventually([&] { return !cluster[cluster.leader()].status().warnings.empty(); }));
+  CHECK_FALSE(cluster[healthy].remove_member(healthy, seconds(1)));
+  CHECK(cluster.write("b"));
+  CHECK(cluster.all_know_voters(3));
+}
+
+TEST_CASE("raft: a leader that cannot make a snapshot says so, and hands over") {
+  Cluster cluster(2);
+  const MemberId first = cluster.leader();
+  for (const MemberId id : {1, 2}) cluster.servers[id].machine.fails_to_save = true;
+  cluster.join(3, true);
+  CHECK(eventually([&] {
+    return std::ranges::any_of(cluster[cluster.leader()].status().warnings,
+                               [](const std::string& warning) { return warning.contains("no room for a snapshot"); });
+  }));
+  cluster.servers[3 - first].machine.fails_to_save = false;
+  REQUIRE(cluster.write("a"));
+  CHECK(cluster.agree("a"));
+  CHECK(eventually([&] { return cluster[first].status().warnings.empty(); }));
+}
+
 TEST_CASE("raft: a learner that has not heard of its promotion votes") {
   Cluster cluster(2);
   cluster.join(3, false);

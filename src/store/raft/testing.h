@@ -68,6 +68,7 @@ class ListMachine final : public StateMachine {
     return durable_.index;
   }
   Result<uint64_t> save_snapshot(const std::string& path) override {
+    if (fails_to_save) return internal_error("no room for a snapshot");
     const State now = state();
     std::string bytes;
     pack_number(bytes, now.values.size());
@@ -84,7 +85,7 @@ class ListMachine final : public StateMachine {
   void begin_with(std::string value) { durable_ = state_ = {0, {std::move(value)}}; }
   void lose_power() { state_ = durable_; }
 
-  std::atomic<bool> fails = false;
+  std::atomic<bool> fails = false, fails_to_save = false;
   std::atomic<int> installs = 0;
 
  private:

@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t kChunkBytes = 128 << 10;
 constexpr uint64_t kChunksUnderWay = 6;
+constexpr uint64_t kFailuresPerYield = 12;
 // In election time-outs.
 constexpr uint64_t kResendAfter = 2, kLatestResend = 20, kPauseAfterFailure = 10, kGiveUpAfter = 60;
 
@@ -31,6 +32,12 @@ Transfers::Transfers(Consensus& consensus, StateMachine& machine, const std::str
 void Transfers::remove_leftovers() const {
   (void)os::remove_file(outgoing_path_);
   (void)os::remove_file(incoming_path_);
+}
+
+std::string Transfers::trouble() const {
+  for (const auto& [member, out] : out_)
+    if (!out.trouble.empty()) return out.trouble;
+  return "";
 }
 
 bool Transfers::sends_to(MemberId member) const {
@@ -148,10 +155,14 @@ void Transfers::make(uint64_t now, MemberId member) {
     index = internal_error("it is at index " + std::to_string(*index) + ", outside of the log");
   Outgoing& out = out_[member];
   if (!index) {
-    LOG_WARN("raft", "cannot create a snapshot for a member: " << index.error().message);
-    out.due = now + kPauseAfterFailure * consensus_.settings().election_ms;
+    out.trouble = "cannot create a snapshot for a member: " + index.error().message;
+    LOG_WARN("raft", out.trouble);
+    out.due = now + kPauseAfterFailure * (consensus_.settings().election_ms + took);
+    // Not after each failure, because every member may fail.
+    asks_to_yield_ = ++failed_makes_ % kFailuresPerYield == 2;
     return;
   }
+  failed_makes_ = 0;
   out.file = std::move(file);
   out.heard = now;
   out.took = took;

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "lib/os/fd.h"
 #include "store/raft/consensus.h"
@@ -35,6 +36,10 @@ class Transfers {
   uint64_t due() const;                                        // of work(); 0: at once
   void work(uint64_t now);                                     // one step, by one thread
 
+  std::string trouble() const;  // why a snapshot has just failed to be made; otherwise empty
+  // True once after repeated failures: another leader may have room for a snapshot, or an intact copy.
+  bool asks_to_yield() { return std::exchange(asks_to_yield_, false); }
+
   bool sends_to(MemberId member) const;
   uint64_t lowest_index() const;  // behind which the log is still needed; kNever
 
@@ -52,6 +57,7 @@ class Transfers {
     uint64_t took = 0;  // to make it
     uint64_t due = 0;   // of sending again; without a file: none is made before
     bool ended = false, failed = false;
+    std::string trouble;
   };
   struct Incoming {
     MemberId from = 0;
@@ -74,6 +80,8 @@ class Transfers {
   std::map<MemberId, Outgoing> out_;  // only work() adds and removes
   std::optional<Incoming> in_;
   std::deque<std::pair<MemberId, Message>> chunks_;
+  uint64_t failed_makes_ = 0;  // in a row
+  bool asks_to_yield_ = false;
   uint64_t installed_round_ = 0, failed_round_ = 0;
 };
 
