@@ -11,6 +11,7 @@
 #include <iostream>
 
 #include "app/commands/exit_error.h"
+#include "app/config/foreign_data.h"
 #include "app/config/options.h"
 #include "app/node/duplicate.h"
 #include "app/node/swapping.h"
@@ -198,6 +199,7 @@ Result<Targets> find_targets(const Args& all_args) {
 void take_down(const Target& target, Complaints& complaints) {
   for (const Service& service : target.services) stop_service(service, complaints);
   const Layout& layout = target.settings.layout;
+  if (!foreign_data_in(layout.data_dir).empty()) return;  // Skerry has refused to start there.
   // First who watches over an upgrade, as it would put the old version in the place of one that ends.
   for (const std::string& lock : {layout.upgrade_dir() + "/lock", layout.lock_file()})
     for (pid_t pid : lock_holders(lock))

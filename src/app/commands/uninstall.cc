@@ -17,6 +17,7 @@
 #include "app/commands/migrate_takeover.h"
 #include "app/commands/retained_data.h"
 #include "app/commands/take_down.h"
+#include "app/config/foreign_data.h"
 #include "app/config/options.h"
 #include "app/node/duplicate.h"
 #include "app/node/sealing.h"
@@ -336,6 +337,11 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (!target.settings.complaint.empty())
       std::cerr << "skerry uninstall: " << target.settings.complaint
                 << "; continuing with the settings that are readable\n";
+    if (const std::string foreign = foreign_data_in(target.settings.layout.data_dir); !foreign.empty()) {
+      take_down(target, complaints);
+      std::cout << "kept " << target.settings.layout.data_dir << ": it holds " << foreign << std::endl;
+      continue;
+    }
     Options options(all_options());
     const bool has_options = load_target_options(options, target, args).has_value();
     const auto evidence =

@@ -9,6 +9,7 @@
 #include "app/config/authentication_settings.h"
 #include "app/config/cluster_ranges.h"
 #include "app/config/fleet_settings.h"
+#include "app/config/foreign_data.h"
 #include "app/config/gitops_settings.h"
 #include "app/config/image_settings.h"
 #include "app/config/ingress_settings.h"
@@ -258,9 +259,10 @@ Status check_settings(const Options& options) {
   for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir", "backup-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
       return bad_setting(folder, in_quotes(path) + " is not an absolute path");
-  if (const std::string dir = options.text("data-dir"); holds_k3s_data(dir))
-    return bad_setting("data-dir",
-                       dir + " holds k3s's data, which Skerry cannot use and would damage. Choose another directory");
+  const std::string data_dir = options.text("data-dir");
+  if (const std::string foreign = foreign_data_in(data_dir); !foreign.empty())
+    return bad_setting("data-dir", data_dir + " holds " + foreign +
+                                       ", which Skerry cannot use and would damage. Choose another directory");
   const std::string token(trim(options.text("token")));
   if (!token.empty())
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);

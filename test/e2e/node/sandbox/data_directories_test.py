@@ -120,6 +120,17 @@ for below in ("", "/images"):
     check(start.returncode != 0 and f"{data}{below} is a symbolic link to {TOP}/absent" in start.stderr and "mount its disk" in start.stderr,
           "a link to a disk that is not mounted stops the start: " + start.stderr.strip())
 
+for number, (file, found) in enumerate((("containers/shop/orders", "directory containers"), ("images/logo", "directory images"),
+                                       ("server/cred/passwd", "k3s's data"))):
+    data = f"{TOP}/shared{number}"
+    (theirs := pathlib.Path(data, file)).parent.mkdir(parents=True)
+    theirs.touch()
+    flags = ["--data-dir", data, "--run-dir", TOP + "/run", "--log-dir", TOP + "/log", "--config", "/dev/null", "--write-kubeconfig", TOP + "/kubeconfig"]
+    start = sh(SKERRY, "server", "--disable-agent", *flags, check=False, timeout=60)
+    check(start.returncode != 0 and found in start.stderr, "another program's directory is refused: " + start.stderr.strip())
+    sh(SKERRY, "killall", *flags)
+    check(found in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "and killall and uninstall leave it alone")
+
 directories(TOP + "/usb disk", TOP + "/etc", TOP + "/etc-work")
 sh("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={TOP}/etc,workdir={TOP}/etc-work", "overlay", "/etc")
 pathlib.Path("/etc/fstab").write_text(f"# disks\nLABEL=root / ext4 defaults 0 1\nLABEL=swap none swap sw 0 0\n"

@@ -1,0 +1,11 @@
+// Recognizes a data directory in which Skerry would delete or overwrite what another program has stored.
+#pragma once
+
+#include <string>
+
+namespace skerry::app {
+
+// What the directory holds, such as "k3s's data". Empty if Skerry may use it.
+std::string foreign_data_in(const std::string& data_dir);
+
+}  // namespace skerry::app
