@@ -123,6 +123,20 @@ Status move_volumes_in(const std::string& from, const std::string& to) {
 // The kubelet's pod directories wait here. CSI drivers need the usual name for Skerry's pods.
 std::string kept_kubelet_pods(const Record& record) { return record.kubelet_dir() + "/pods.k3s"; }
 
+Status move_storage_back(const StorageMove& move) {
+  if (is_link(move.from)) TRY(os::remove_file(move.from));
+  if (TRY(os::is_present(move.from))) {
+    log_progress("Warning: k3s uses the volumes in " + move.from + ", but those that Skerry has used are in " +
+                 move.to);
+    return {};
+  }
+  if (::rename(move.to.c_str(), move.from.c_str()) == 0) return {};
+  if (errno != EXDEV && errno != EBUSY) return errno_error("moving " + move.to, errno);
+  if (::symlink(move.to.c_str(), move.from.c_str()) != 0) return errno_error("linking " + move.from, errno);
+  log_progress("The volumes are on another disk, so they stay in " + move.to + ", and " + move.from + " links to it");
+  return {};
+}
+
 }  // namespace
 
 StorageMove plan_storage_move(const std::string& k3s_dir, const std::string& skerry_dir) {
@@ -180,11 +194,7 @@ Status move_volumes_to_k3s(const Record& record) {
     if (::rmdir(pods.c_str()) != 0) TRY(os::set_aside(pods));
     TRY(os::rename_file(kept, pods));
   }
-  const StorageMove& move = record.storage;
-  if (move.renames && TRY(os::is_present(move.to))) {
-    if (is_link(move.from)) TRY(os::remove_file(move.from));
-    if (!os::exists(move.from)) TRY(os::rename_file(move.to, move.from));
-  }
+  if (record.storage.renames && TRY(os::is_present(record.storage.to))) TRY(move_storage_back(record.storage));
   return sync_file_systems(record);
 }
 

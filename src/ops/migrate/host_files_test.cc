@@ -63,6 +63,19 @@ TEST_CASE_FIXTURE(TestHostFiles, "migrate: an emptyDir moves between file system
     CHECK(has("kubelet/pods/uid/volumes/kubernetes.io~empty-dir/scratch/" + name));
 }
 
+TEST_CASE_FIXTURE(TestHostFiles, "migrate: volumes that were moved to another disk return to k3s by a link") {
+  const std::string other = "/dev/shm/" + std::filesystem::path(dir.path()).filename().string();
+  REQUIRE(os::make_dirs(root + "skerry"));
+  record.storage = plan_storage_move(record.k3s_dir, root + "skerry");
+  REQUIRE(move_volumes_to_skerry(record));
+  std::filesystem::copy(root + "skerry", other, std::filesystem::copy_options::recursive);
+  std::filesystem::remove_all(root + "skerry");
+  std::filesystem::create_directory_symlink(other, root + "skerry");
+  for (int i = 0; i < 2; ++i) CHECK(move_volumes_to_k3s(record));
+  CHECK(has("k3s/storage/pvc-1/data"));
+  CHECK(os::remove_tree(other));
+}
+
 TEST_CASE_FIXTURE(TestHostFiles, "migrate: an emptyDir that cannot be examined is not left behind") {
   REQUIRE(os::rename_file(root + "kubelet/pods", root + "kubelet/pods.k3s"));
   {
