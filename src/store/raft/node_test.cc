@@ -227,22 +227,20 @@ TEST_CASE("raft: no voter is removed while the remaining majority waits for a sn
     REQUIRE(cluster[id].cut_log());
   }
   cluster.start(away);
-  REQUIRE(eventually([&] { return !cluster[cluster.leader()].status().warnings.empty(); }));
+  REQUIRE(eventually([&] {
+    return std::ranges::any_of(cluster[cluster.leader()].status().warnings,
+                               [](const std::string& warning) { return warning.contains("no room for a snapshot"); });
+  }));
   CHECK_FALSE(cluster[healthy].remove_member(healthy, seconds(1)));
   CHECK(cluster.write("b"));
   CHECK(cluster.all_know_voters(3));
 }
 
-TEST_CASE("raft: a leader that cannot make a snapshot says so, and hands over") {
+TEST_CASE("raft: a leader that cannot make a snapshot hands over") {
   Cluster cluster(2);
   const MemberId first = cluster.leader();
-  for (const MemberId id : {1, 2}) cluster.servers[id].machine.fails_to_save = true;
+  cluster.servers[first].machine.fails_to_save = true;
   cluster.join(3, true);
-  CHECK(eventually([&] {
-    return std::ranges::any_of(cluster[cluster.leader()].status().warnings,
-                               [](const std::string& warning) { return warning.contains("no room for a snapshot"); });
-  }));
-  cluster.servers[3 - first].machine.fails_to_save = false;
   REQUIRE(cluster.write("a"));
   CHECK(cluster.agree("a"));
   CHECK(eventually([&] { return cluster[first].status().warnings.empty(); }));

@@ -16,7 +16,7 @@ namespace {
 
 constexpr uint64_t kChunkBytes = 128 << 10;
 constexpr uint64_t kChunksUnderWay = 6;
-constexpr uint64_t kFailuresPerYield = 12;
+constexpr uint64_t kFailuresPerYield = 720;  // about an hour
 // In election time-outs.
 constexpr uint64_t kResendAfter = 2, kLatestResend = 20, kPauseAfterFailure = 10, kGiveUpAfter = 60;
 
@@ -158,7 +158,7 @@ void Transfers::make(uint64_t now, MemberId member) {
     out.trouble = "cannot create a snapshot for a member: " + index.error().message;
     LOG_WARN("raft", out.trouble);
     out.due = now + kPauseAfterFailure * (consensus_.settings().election_ms + took);
-    // Not after each failure, because every member may fail.
+    // Not after each failure, because every member may fail, and each new leader restarts the controllers.
     asks_to_yield_ = ++failed_makes_ % kFailuresPerYield == 2;
     return;
   }
