@@ -1,6 +1,7 @@
 // What a SqliteStore does as a Copy. Each of these takes the turn to write.
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -18,6 +19,9 @@ namespace {
 constexpr int kCheckpointsPerLog = 4;
 constexpr int kFramesPerWriteback = 64;
 constexpr uint64_t kAmpleDisk = 256 << 20;
+
+// A checkpoint that fails leaves the log intact, and the next one catches up.
+void checkpoint(Database& db) { (void)db.checkpoint(); }
 
 Result<Position> read_position(Database& db) {
   const int64_t term = TRY(db.number("SELECT value FROM meta WHERE name='log_term'"));
@@ -62,6 +66,8 @@ Status SqliteStore::load_position() {
 
 Status SqliteStore::begin_as_copy() {
   TRY(writer_.run("DELETE FROM meta WHERE name='closed'; PRAGMA synchronous=NORMAL"));
+  wal_.reset(::open((options_.path + "-wal").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!wal_) return errno_error("open " + options_.path + "-wal", errno);
   if (TRY(disk_info(options_.path)).available < kAmpleDisk) return {};  // SQLite's own checkpoints keep its log shorter
   checkpointer_ = TRY(open_database(64));
   frames_per_checkpoint_ = static_cast<int>(room_.most_log_bytes() / kLogBytesPerPage);
@@ -82,17 +88,11 @@ void SqliteStore::log_has_grown(int frames) {
   queue_changed_.notify_one();
 }
 
-// One that fails leaves the log intact, and the next one catches up.
-void SqliteStore::checkpoint(Database& db) {
-  if (!db.checkpoint() && db.last_extended_code() == SQLITE_IOERR_FSYNC) sync_failed_ = true;
-}
-
 // A checkpoint begins by syncing SQLite's log, and the syncs of the Raft log wait behind those megabytes. So they go to
 // the disk in small parts beforehand. This waits for nothing, and leaves any error for the next sync to report.
 void SqliteStore::start_writeback() {
   wants_writeback_ = false;
-  const os::Fd log(::open((options_.path + "-wal").c_str(), O_RDONLY | O_CLOEXEC));
-  if (log) (void)::sync_file_range(log.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+  (void)::sync_file_range(wal_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 // Copying SQLite's log into the database and syncing both takes as long as many writes, so they go on meanwhile. But
@@ -249,14 +249,14 @@ Result<uint64_t> SqliteStore::make_durable() {
     TRY(writer_.run("PRAGMA busy_timeout=0"));  // Writes must not wait for a reader.
     const Result<bool> emptied = empty_wal();
     TRY(writer_.run("PRAGMA busy_timeout=" + std::to_string(DatabaseOptions().busy_timeout_ms)));
-    if (TRY(emptied)) sync_failed_ = false;
+    if (!TRY(emptied))
+      return Error(Reason::kServiceUnavailable, "the store's write-ahead log could not be synced, and is still in use");
   }
   turn.unlock();
-  const Status synced = sync_file(options_.path + "-wal");
+  const int failure = ::fsync(wal_.get()) == 0 ? 0 : errno;
   turn.lock();
-  if (!synced) sync_failed_ = true;
-  TRY(synced);
-  if (sync_failed_) return Error(Reason::kServiceUnavailable, "a sync of the store's write-ahead log has failed");
+  sync_failed_ = failure != 0;
+  if (sync_failed_) return errno_error("sync " + options_.path + "-wal", failure);
   mark_.write(last);
   return index;
 }

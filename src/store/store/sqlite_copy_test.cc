@@ -1,12 +1,25 @@
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include <filesystem>
 
 #include "lib/base/testing/temp_dir.h"
+#include "lib/os/fd.h"
 #include "store/store/copy.h"
 
 namespace skerry::store {
 namespace {
+
+int read_only_descriptor_of(const std::string& path) {
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    const int number = std::stoi(entry.path().filename());
+    std::error_code closed;
+    if (std::filesystem::read_symlink(entry, closed) == path && (::fcntl(number, F_GETFL) & O_ACCMODE) == O_RDONLY)
+      return number;
+  }
+  return -1;
+}
 
 TEST_CASE("store: after a failed sync of its log, a copy is durable only once the database has all of it") {
   const test_support::TempDir folder;
@@ -23,9 +36,11 @@ TEST_CASE("store: after a failed sync of its log, a copy is durable only once th
   REQUIRE(copy->make_durable().value() == 7);
   REQUIRE(std::filesystem::file_size(wal) > 0);
 
-  std::filesystem::rename(wal, wal + ".away");
+  const int synced = read_only_descriptor_of(wal);
+  const os::Fd original(::dup(synced)), cannot_sync(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  REQUIRE(::dup2(cannot_sync.get(), synced) == synced);
   CHECK_FALSE(copy->make_durable());
-  std::filesystem::rename(wal + ".away", wal);
+  REQUIRE(::dup2(original.get(), synced) == synced);
   CHECK(copy->make_durable().value() == 7);
   CHECK(std::filesystem::file_size(wal) == 0);
   CHECK(copy->get("/a"));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lib/base/thread.h"
+#include "lib/os/fd.h"
 #include "lib/sqlite/sqlite.h"
 #include "store/store/commit_queue.h"
 #include "store/store/copy.h"
@@ -145,7 +146,6 @@ class SqliteStore final : public Copy {
   Status begin_as_copy();
   void log_has_grown(int frames);
   void start_writeback();
-  void checkpoint(Database& db);
   void checkpoint_aside();
   Status write_as_copy(const Position& to, const std::function<Status()>& body);
   Status begin();
@@ -205,7 +205,9 @@ class SqliteStore final : public Copy {
   int frames_per_checkpoint_ = 0;
   std::atomic<int> frames_{0};  // in SQLite's log
   std::atomic<bool> wants_writeback_{false}, wants_checkpoint_{false};
-  std::atomic<bool> sync_failed_{false};  // since the log was last emptied
+  // It stays open, because the kernel reports a failed write only to descriptors that were open at the time.
+  os::Fd wal_;
+  bool sync_failed_ = false;  // since the log was last emptied; under turn_
 
   Mutex reader_mutex_;
   Database reader_;
