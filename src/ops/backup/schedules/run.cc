@@ -334,7 +334,10 @@ StoredBackups ScheduleRun::prunable(const Schedule& schedule, bool backup_has_fa
   if (!backup_has_failed || backups.empty() || newest_backup(backups_.stored()) == nullptr) return backups;
   const Result<StoredBackup> last = backups_.last_state();
   if (!last && !last.error().is(Reason::kInvalid)) return {};
-  if (last) std::erase_if(backups, [&](const StoredBackup& backup) { return backup.name() == last->name(); });
+  // A full repository may have refused the note of that return.
+  std::erase_if(backups, [&](const StoredBackup& backup) {
+    return (last && backup.name() == last->name()) || backup.name() == status_.text("restoredFrom");
+  });
   return backups;
 }
 

@@ -261,10 +261,10 @@ s.kubectl("-n", "blank", "annotate", "backupschedule", "nightly", status()["mess
 comes("a new installation is offered the newest intact backup", lambda: status().get("restoredFrom") == intact)
 
 oldest, chosen, rejected = (next_backup(verifyInterval="24h", retention={"count": 1})["backups"][0] for _ in range(3))
+sh("mount", "-t", "tmpfs", "-o", "nr_inodes=1", "full", f"{repository}/.unfinished")
 s.kubectl("-n", "blank", "annotate", "--overwrite", "backupschedule", "nightly", "skerry.io/restore=" + chosen)
 until("a user returns to an older backup", lambda: status().get("restoredFrom") == chosen and status()["state"] == "Scheduled")
 check(oldest in status()["backups"], "the expired backups wait for a verification")
-sh("mount", "-t", "tmpfs", "-o", "nr_inodes=1", "full", f"{repository}/.unfinished")
 s.patch(NIGHTLY + "/status", {"status": {"lastScheduleTime": "2020-01-01T00:00:00Z"}})
 s.patch(NIGHTLY, {"spec": {"verifyInterval": "48h"}})
 until("the full repository is pruned", lambda: oldest not in status()["backups"])
