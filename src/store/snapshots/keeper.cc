@@ -100,7 +100,7 @@ void SnapshotKeeper::send() {
   } else {
     const std::string message = "cannot sync snapshots to the bucket: " + done.error().message;
     failed(in_bucket_, kSnapshotUploadFailed, message);
-    const SnapshotFiles files = parts_.folder.list();
+    const SnapshotFiles files = up_to_revision(parts_.folder.list(), parts_.store.revision());
     const int64_t newest_s = unix_seconds(newest_of(files, parts_.cluster()));
     if (pause_.count() == 0) {
       failing_since_ = clock_.mono();
