@@ -502,6 +502,15 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
   return !needs_rendering(index);
 }
 
+// A mistake can lead to the same tree again, such as the empty one, and then needs a confirmation of its own.
+Status expire_confirmation(client::Client& client, const SiteRecord& site, const Offer& next) {
+  if (site.confirmed.empty() || site.confirmed != site.offer.content || site.confirmed == next.content) return {};
+  Json patch;
+  patch["spec"]["confirmedTree"] = nullptr;
+  const auto patched = client.patch(sites_gvr(), "", site.name, api::PatchType::kMerge, std::move(patch));
+  return patched || patched.error().is(Reason::kNotFound) ? Status() : patched.error();
+}
+
 Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet, Steps steps) {
   const WaveState state = state_asked_for(fleet);
   const WallTime now = context_.clock.now();
@@ -541,7 +550,10 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   // An offer is written before it is sent, so those of connected sites go first.
   std::stable_partition(plan.offers.begin(), plan.offers.end(),
                         [&](const auto& offer) { return movable[offer.first]->visit != nullptr; });
-  for (auto& [i, offer] : plan.offers) roster_.set_offer(*movable[i], std::move(offer));
+  for (auto& [i, offer] : plan.offers) {
+    TRY(expire_confirmation(context_.client, *movable[i], offer));
+    roster_.set_offer(*movable[i], std::move(offer));
+  }
   for (size_t i = 0; i < movable.size(); ++i) {
     if (plan.wave_of[i] == kNoWave) continue;  // a commit that is not for a site does not write its Site
     const std::string& wave = plan.waves[static_cast<size_t>(plan.wave_of[i])].name;

@@ -189,10 +189,14 @@ class WavePlanner {
     state_.why_stopped = std::to_string(all) + what + ": " + join(names, ", ") + (all > 3 ? ", ..." : "");
   }
 
+  bool has_later_sites() const {
+    return std::ranges::any_of(plan_.wave_of, [&](int wave) { return std::cmp_greater(wave, state_.wave); });
+  }
+
   // Stops the roll-out if it has done harm.
   bool may_leave_wave() {
     const int current = static_cast<int>(state_.wave);
-    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0;
+    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0, watched = 0, not_taking = 0;
     std::vector<const WaveSite*> unhealthy, silent;
     for (size_t i = 0; i < sites_.size(); ++i) {
       if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
@@ -206,6 +210,8 @@ class WavePlanner {
       trying += is == Standing::kAwaited && site.taken == site.wanted;
       healthy += is == Standing::kHealthy;
       excused += is == Standing::kExcused;
+      watched += site.online && (is == Standing::kHealthy || is == Standing::kExcused);
+      not_taking += is == Standing::kAbsent && site.online && !site.not_now && site.taken != site.wanted;
     }
     const auto bound = static_cast<size_t>(policy_.max_unhealthy);
     const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
@@ -215,13 +221,18 @@ class WavePlanner {
     else if (awaited == 0 && healthy == 0 && silent.size() > allowed)
       stop(silent, " of its sites became unreachable after receiving the commit, and none is healthy");
     if (state_.phase == WavePhase::kStopped || paused_) return false;
+    // The commit may be why its sites have gone offline since they were healthy, or why they refuse it.
+    const bool lacks_evidence = watched == 0 && healthy + excused + not_taking > 0 && has_later_sites();
+    if (lacks_evidence && awaited == 0)
+      waits_for_ = healthy + excused > 0 ? "one of them to be online again" : "one of them to take the commit";
     if (!state_.soak_began) {
-      if (awaited > 0) return false;
+      if (awaited > 0 || lacks_evidence) return false;
       if (healthy + excused == 0) return true;  // there is nothing to watch
       state_.soak_began = now_;
     }
     // Sites that come back meanwhile do not begin the soak anew: in a large fleet some always do.
-    return !is_before(*state_.soak_began + policy_.waves[state_.wave].soak) && unhealthy.size() + trying <= allowed;
+    return !is_before(*state_.soak_began + policy_.waves[state_.wave].soak) && unhealthy.size() + trying <= allowed &&
+           !lacks_evidence;
   }
 
   bool may_change_now(const WaveSite& site) {
@@ -336,7 +347,8 @@ class WavePlanner {
     if (wave.absent > 0) text += ", " + std::to_string(wave.absent) + " offline or in use";
     if (!paused_ && wave.sites > wave.offered + wave.absent + wave.left_out)
       text += ", some wait for their maintenance window";
-    if (state_.soak_began)
+    if (!waits_for_.empty()) text += "; waiting for " + waits_for_;
+    else if (state_.soak_began)
       text += "; soaking until " + format_rfc3339(*state_.soak_began + policy_.waves[state_.wave].soak);
     return text;
   }
@@ -359,6 +371,7 @@ class WavePlanner {
   WavePlan plan_;
   WaveState& state_ = plan_.state;
   std::map<std::string, TimeZone> zones_;
+  std::string waits_for_;
 };
 
 }  // namespace

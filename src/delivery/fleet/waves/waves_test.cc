@@ -176,6 +176,31 @@ TEST_CASE("waves: never becoming healthy stops it, and so does falling silent, b
   }
 }
 
+TEST_CASE("waves: canaries that go offline during the soak hold the commit back until one returns") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(3min);
+  fleet.sites[0].online = fleet.sites[1].online = false;
+  fleet.run(2h);
+  CHECK(fleet.running("new") == 2);
+  CHECK(fleet.plan().message.ends_with("waiting for one of them to be online again"));
+  fleet.sites[1].online = true;
+  fleet.run(20min);
+  CHECK(fleet.running("new") == 20);
+}
+
+TEST_CASE("waves: canaries that are online and refuse the commit hold it back until one takes it") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.offer();
+  fleet.now += 2h;
+  CHECK(fleet.plan().message.ends_with("waiting for one of them to take the commit"));
+  CHECK(fleet.state.wave == 0);
+  fleet.follow(fleet.sites[0]);
+  fleet.run(20min);
+  CHECK(fleet.state.phase == kComplete);
+}
+
 TEST_CASE("waves: an application that had failed, or a node that is down, excuses nothing else") {
   const auto phase_after = [](const std::vector<std::string>& failed, bool node_is_down) {
     Fleet fleet;

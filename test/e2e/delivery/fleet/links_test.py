@@ -92,6 +92,14 @@ check(ship.text("log") == "calm", "most of its applications do not vanish at onc
 hub.do("confirm", "ship")
 hub.until("until that is confirmed", lambda: ship.text("log") is None)
 hub.until("their Sources go too", lambda: len(ship.must("GET", "/apis/skerry.io/v1/sources")["items"]) == 1)
+hub.push(applications("menu", "chart", "log"))
+hub.until("they return", lambda: ship.text("log") == "calm")
+hub.reaches("Complete")
+hub.push(applications("menu"))
+hub.sees("ship", "Held", "would remove 2 of 3")
+check(ship.text("log") == "calm", "the same removal needs another confirmation")
+hub.do("confirm", "ship")
+hub.until("which it gets", lambda: ship.text("log") is None)
 
 snapshot = [*hub.own, "--config", "/dev/null", "--snapshot-dir", hub.dir + "/snapshots"]
 sh(SKERRY, "snapshot", "save", "saved", *snapshot)
