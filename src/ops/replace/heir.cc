@@ -75,8 +75,12 @@ class Restorer {
       Status made;
       if (key.starts_with("layer/") && !volumes_only_) {
         made = restore_layer(key.substr(key.find('/') + 1), ids);
+        if (accepts_damage(options)) {
+          LOG_WARN("estate", "an image is not restored, because the backup of its " << key << " is damaged");
+          made = missed_ = {};
+        }
       } else if (is_volume_key(key)) {
-        made = restore_best_copy(key, part.value(), clock, options.peer.empty());
+        made = restore_best_copy(key, part.value(), clock, options);
       }
       TRY(Status(missed_));
       if (!made) return internal_error(key + ": " + made.error().message);
@@ -88,15 +92,24 @@ class Restorer {
   const Json& server_answer() const { return server_answer_; }
 
  private:
+  bool accepts_damage(const InheritOptions& options) const { return !missed_ && is_damaged_ && !options.peer.empty(); }
+
   Status restore_copy(const std::string& key, const Json& part, const Clock& clock) {
     LOG_INFO("estate", "claim " << claim_of_part(part) << " " << age_of(json::str(part, "time"), clock));
     const std::string secret =
         part.contains("stamp") ? maker_.secret : base64_decode(json::str(part, "secret")).value_or("");
+    const std::string path = path_of_volume_key(key),
+                      note = data_dir_ + "/agent/estate/restored/" + path.substr(path.rfind('/') + 1);
+    const auto fingerprint = [&] { return content_digest(part) + " " + stamp_of_unused_volume(path); };
+    // Each attempt would otherwise set the previous attempt's copy aside, and fill the disk.
+    if (const auto noted = os::read_file(note, 4096); noted && *noted == fingerprint()) return {};
     archive::Source tar = source(json::str(part, "chunks"), secret);
     if (is_packed(part))
       tar = TRY(read_packed(part, [this](const std::string& id) { return chunk(id, maker_.secret); }));
-    return restore_volume(path_of_volume_key(key), json::integer(part, "bytes"), json::boolean(part, "mayBeEmpty"),
-                          std::move(tar), data_dir_ + "/agent/estate/mount");
+    TRY(restore_volume(path, json::integer(part, "bytes"), json::boolean(part, "mayBeEmpty"), std::move(tar),
+                       data_dir_ + "/agent/estate/mount"));
+    TRY(os::make_dirs(data_dir_ + "/agent/estate/restored", 0700));
+    return os::write_file_atomic(note, fingerprint(), 0600);
   }
 
   Result<Json> manifest_of(const Statement& head) {
@@ -122,12 +135,13 @@ class Restorer {
   }
 
   // A volume of which no peer has a complete copy does not keep the others from being restored.
-  Status restore_best_copy(const std::string& key, const Json& part, const Clock& clock, bool waits_for_peers) {
+  Status restore_best_copy(const std::string& key, const Json& part, const Clock& clock,
+                           const InheritOptions& options) {
     Status made = restore_copy(key, part, clock);
-    if (missed_ || !part.contains("incomplete")) return made;
+    if (missed_ || !(part.contains("incomplete") || accepts_damage(options))) return made;
     const std::vector<std::string> complete = json::strings(json::find(part, "completeOn"));
     for (const std::string& peer : complete)
-      if (waits_for_peers && std::ranges::count(keepers_, peer, &Neighbour::name) == 0) {
+      if (options.peer.empty() && std::ranges::count(keepers_, peer, &Neighbour::name) == 0) {
         missed_ =
             Error(Reason::kServiceUnavailable, "only peer " + peer + " has claim " + claim_of_part(part) +
                                                    ". Start it, or accept an older copy or none with `--replace-from " +
@@ -174,14 +188,18 @@ class Restorer {
   Result<std::string> chunk(const std::string& id, const std::string& secret) {
     Json says;
     says["id"] = id;
+    is_damaged_ = true;
     for (size_t tries = 1; tries <= kRoundsForChunk * keepers_.size(); ++tries) {
       const auto answer = caller_.call(visitor_, keepers_[0], "get", says, "", kToGiveChunk);
       if (auto plain = answer ? open_object(secret, id, answer->payload) : answer.error()) return plain;
+      if (!answer && !answer.error().is(Reason::kNotFound) && !answer.error().is(Reason::kInternalError))
+        is_damaged_ = false;
       LOG_WARN("estate", keepers_[0].url << " did not return an intact chunk of the node backup");
       std::rotate(keepers_.begin(), keepers_.begin() + 1, keepers_.end());
       if (tries % keepers_.size() == 0) sleep_for(seconds(1));
     }
-    missed_ = Error(Reason::kGone, "no backup peer has the complete node backup");
+    const std::string remedy = ". To restore what is intact, add `--replace-from " + keepers_[0].name + "`";
+    missed_ = Error(Reason::kGone, "no backup peer has the complete node backup" + (is_damaged_ ? remedy : ""));
     return missed_.error();
   }
 
@@ -241,6 +259,7 @@ class Restorer {
   const std::string data_dir_;
   const bool volumes_only_;
   Status missed_;
+  bool is_damaged_ = false;  // All peers have answered the requests for the missed chunk.
   Json server_answer_;
   std::map<std::string, Json> earlier_copies_;  // That were restored, by key.
   std::set<std::string> ahead_;                 // Peers that may have newer copies than those.
@@ -309,6 +328,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
     epoch = std::max(epoch, by_server > 0 ? by_server : by_peers);
     holding.set(Holder::make(seed, plan.name, epoch_after(epoch, clock.now()), random));
     TRY(holding.save(data_dir + "/agent/estate"));
+    (void)os::remove_tree(data_dir + "/agent/estate/restored");
     return Inheritance{plan.name, json::find(*about, "cluster")};
   }
   return why;

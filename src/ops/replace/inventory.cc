@@ -362,9 +362,13 @@ std::string Inventory::copied_volumes(const Json& parts) const {
 }
 
 std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
+  const auto is_readable = [](const Json& part) {
+    const std::string stamp = json::str(part, "stamp");
+    return !stamp.empty() && stamp != kUnreadableStamp;
+  };
   std::vector<std::string> claims;
   for (const auto& part : now_.items())
-    if (is_volume_key(part.key()) && parts.contains(part.key()) && json::str(part.value(), "stamp").empty() &&
+    if (is_volume_key(part.key()) && parts.contains(part.key()) && !is_readable(part.value()) &&
         !part.value().contains("restoring"))
       claims.push_back(claim_of_part(part.value()) + " (" + part.key().substr(kVolumeKey.size()) + ")");
   return claims;

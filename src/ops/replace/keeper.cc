@@ -97,7 +97,10 @@ std::string Keeper::who(const std::string& nonce) {
   says["op"] = "who";
   says["nonce"] = is_dns_label(nonce) ? nonce : "";
   for (auto& [name, one] : members_) {
+    // Without a note, the node may have died between a greeting with another code and its first backup with that.
     if (one.note.contains("deed")) says["deeds"].push_back(one.note["deed"]);
+    else if (const auto head = Statement::read(one.shelf.head().value_or("")); head && holding_.honours(head->deed))
+      says["deeds"].push_back(head->deed.text());
     if (os::exists(parts_.dir + "/kept/" + name + "/head")) says["keeps"].push_back(name);
   }
   return holding_.holder.state(std::move(says));

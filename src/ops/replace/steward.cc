@@ -414,7 +414,8 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   if (has_unrestored_backup())
     return Error(Reason::kConflict,
                  "its peers have volumes that this host has not restored. Reinstall it with --replace, or discard them "
-                 "with `skerry replace disable`");
+                 "with `skerry replace disable " +
+                     parts_.node_name + "`");
   OverwriteGuard guard(*caller_, holding, ledger_, own_annotation(kDiscardBackup));
   for (const auto& member : holding.members().items()) {
     if (member.key() == parts_.node_name) continue;
@@ -528,6 +529,7 @@ Json Steward::find_faults(const Status& deposited, Keeper& keeper, const Holding
     lost.push_back("and " + std::to_string(count - kMostNamedClaims) + " more");
   }
   if (!lost.empty()) add(fault::kOnlyCopy, "only its backup peers have a volume of claim " + join(lost, ", "));
+  if (os::exists(dir_ + "/unrestored")) add(fault::kOnlyCopy, "only its backup peers have its volumes");
   return faults;
 }
 

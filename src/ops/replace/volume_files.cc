@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "lib/base/disk_info.h"
+#include "lib/base/log.h"
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
@@ -115,6 +116,11 @@ std::string stamp_of_files(int root) {
   return base64url_encode(hash.bytes());
 }
 
+std::string stamp_of_unused_volume(const std::string& path) {
+  const os::Fd root = open_folder(path);
+  return root ? stamp_of_files(root.get()) : resting_stamp(path);
+}
+
 Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, archive::Source tar,
                       const std::string& scratch) {
   const size_t slash = path.rfind('/');
@@ -140,8 +146,12 @@ Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty,
   if (unpacked && ::syncfs(root.get()) != 0) unpacked = errno_error("write " + fresh, errno);
   root.reset();
   if (!unpacked) return (void)os::remove_tree(fresh), unpacked.error();
-  for (const std::string& old : {path, path + ".img"})
-    if (TRY(os::is_present(old))) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
+  for (const std::string& old : {path, path + ".img"}) {
+    if (!TRY(os::is_present(old))) continue;
+    const std::string aside = old + ".before-swap-" + SystemRandom().name_suffix(5);
+    TRY(os::rename_file(old, aside));
+    LOG_WARN("estate", "the backup replaces a volume that this host already had, which is kept as " << aside);
+  }
   TRY(os::rename_file(fresh, in_file ? path + ".img" : path));
   TRY(agent::set_restore_stage(path, agent::RestoreStage::kNone));
   return os::sync_directory(folder);

@@ -18,6 +18,8 @@ std::string resting_stamp(const std::string& path);
 // Changes whenever anything in the folder does: names, sizes and times of change are read, and no content. Writes to
 // mapped files count from the last sync of the file system on.
 std::string stamp_of_files(int root);
+// Whichever of those two applies. Empty if the volume is not there.
+std::string stamp_of_unused_volume(const std::string& path);
 
 // An extended attribute of the volume's root that increases before each copy, and is rolled back with the files.
 // It is 0 for a volume that has not been copied, but see agent::kNoCopyNumber.

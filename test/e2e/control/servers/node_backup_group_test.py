@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from lib import Lan, check, done, own_mounts
+from lib.faults import unreadable
 from lib.replacing import backup_causes, enable_while_down, run_in, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
@@ -37,7 +38,14 @@ office.start()
 lan.until("they also accept it if it was unreachable and its record was lost", lambda: server.is_ready(office) and not backup_causes(server))
 lan.until("the pod writes a row", lambda: run_in(till, "db", "echo monday | tee /data/rows; sync"))
 wait_for_copy(till)
-wipe(till)
+shelves = [Path(peer.data, "agent/estate/kept/till") for peer in (server, office)]
+notes = [(shelf / "note.json").read_text() for shelf in shelves]
+with unreadable(shelves[0] / "head"), unreadable(shelves[1] / "head"):
+    server.skerry("replace", *ALL).check_returncode()
+    lan.until("it greets its peers with a new code, and dies before it has a backup with that",
+              lambda: not {(shelf / "note.json").read_text() for shelf in shelves} & set(notes))
+    wipe(till)
+server.skerry("replace", *ALL, "--code-file", str(code), "--force").check_returncode()
 
 for argv in ("enable", "server", "office", "--code-file", str(code)), ("disable", "office", "server"), ("disable", "till", "office"), ALL:
     ended = server.skerry("replace", *argv)

@@ -30,6 +30,7 @@ restore_on_blank_disk()
 server.run("server", *flags, node=True)
 lan.until("without --replace, the server does not overwrite the backup", lambda: "has not restored" in server.skerry("replace", "status").stdout)
 lan.until("and the claim says that it has no current copy", lambda: "CopyFailed" in str(server.must("GET", CLAIM)["status"]))
+check("only copy" in server.skerry("replace", "disable", "peer").stderr, "its peer is not disabled without a confirmation")
 
 restore_on_blank_disk()
 server.run("server", *flags, "--replace", "server", "--replace-code", code, node=True)
