@@ -196,7 +196,7 @@ class WavePlanner {
   // Stops the roll-out if it has done harm.
   bool may_leave_wave() {
     const int current = static_cast<int>(state_.wave);
-    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0, watched = 0, not_taking = 0;
+    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0, watched = 0, overdue = 0;
     std::vector<const WaveSite*> unhealthy, silent;
     for (size_t i = 0; i < sites_.size(); ++i) {
       if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
@@ -211,7 +211,7 @@ class WavePlanner {
       healthy += is == Standing::kHealthy;
       excused += is == Standing::kExcused;
       watched += site.online && (is == Standing::kHealthy || is == Standing::kExcused);
-      not_taking += is == Standing::kAbsent && site.online && !site.not_now && site.taken != site.wanted;
+      overdue += is == Standing::kAbsent && site.online && !site.not_now;
     }
     const auto bound = static_cast<size_t>(policy_.max_unhealthy);
     const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
@@ -222,9 +222,10 @@ class WavePlanner {
       stop(silent, " of its sites became unreachable after receiving the commit, and none is healthy");
     if (state_.phase == WavePhase::kStopped || paused_) return false;
     // The commit may be why its sites have gone offline since they were healthy, or why they refuse it.
-    const bool lacks_evidence = watched == 0 && healthy + excused + not_taking > 0 && has_later_sites();
+    const bool lacks_evidence = watched == 0 && healthy + excused + overdue > 0 && has_later_sites();
     if (lacks_evidence && awaited == 0)
-      waits_for_ = healthy + excused > 0 ? "one of them to be online again" : "one of them to take the commit";
+      waits_for_ =
+          healthy + excused > 0 ? "one of them to be online again" : "one of them to be healthy with the commit";
     if (!state_.soak_began) {
       if (awaited > 0 || lacks_evidence) return false;
       if (healthy + excused == 0) return true;  // there is nothing to watch

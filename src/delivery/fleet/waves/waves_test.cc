@@ -189,14 +189,18 @@ TEST_CASE("waves: canaries that go offline during the soak hold the commit back 
   CHECK(fleet.running("new") == 20);
 }
 
-TEST_CASE("waves: canaries that are online and refuse the commit hold it back until one takes it") {
+TEST_CASE("waves: canaries that are online and refuse the commit hold it back until one is healthy") {
   Fleet fleet;
   fleet.push("new");
   fleet.offer();
   fleet.now += 2h;
-  CHECK(fleet.plan().message.ends_with("waiting for one of them to take the commit"));
+  CHECK(fleet.plan().message.ends_with("waiting for one of them to be healthy with the commit"));
   CHECK(fleet.state.wave == 0);
   fleet.follow(fleet.sites[0]);
+  fleet.sites[0].health = SiteHealth::kProgressing;
+  fleet.plan();
+  CHECK(fleet.state.wave == 0);
+  fleet.sites[0].health = SiteHealth::kHealthy;
   fleet.run(20min);
   CHECK(fleet.state.phase == kComplete);
 }
