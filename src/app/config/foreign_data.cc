@@ -7,6 +7,14 @@
 #include "lib/os/files.h"
 
 namespace skerry::app {
+namespace {
+
+// `skerry images` creates these before the first start.
+bool may_be_own(const std::string& entry) {
+  return entry == "lost+found" || entry == "blobs" || entry == "layers" || entry == "partial" || entry == "tmp";
+}
+
+}  // namespace
 
 std::string foreign_data_in(const std::string& data_dir) {
   if (holds_k3s_data(data_dir)) return "k3s's data";
@@ -15,10 +23,16 @@ std::string foreign_data_in(const std::string& data_dir) {
     if (os::exists(data_dir + own)) return "";
   for (const std::string name : {"containers", "images"}) {
     const auto entries = os::list_directory(data_dir + "/" + name).value_or(std::vector<std::string>());
-    if (std::ranges::any_of(entries, [](const std::string& entry) { return entry != "lost+found"; }))
-      return "other files in its directory " + name;
+    if (!std::ranges::all_of(entries, may_be_own)) return "other files in its directory " + name;
   }
   return "";
+}
+
+Status check_no_foreign_data(const std::string& data_dir) {
+  const std::string foreign = foreign_data_in(data_dir);
+  if (foreign.empty()) return {};
+  return Error(Reason::kBadRequest, "data-dir: " + data_dir + " holds " + foreign +
+                                        ", which Skerry cannot use and would damage. Choose another directory");
 }
 
 }  // namespace skerry::app

@@ -3,9 +3,12 @@
 
 #include <string>
 
+#include "lib/base/result.h"
+
 namespace skerry::app {
 
 // What the directory holds, such as "k3s's data". Empty if Skerry may use it.
 std::string foreign_data_in(const std::string& data_dir);
+Status check_no_foreign_data(const std::string& data_dir);
 
 }  // namespace skerry::app

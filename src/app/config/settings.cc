@@ -259,10 +259,7 @@ Status check_settings(const Options& options) {
   for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir", "backup-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
       return bad_setting(folder, in_quotes(path) + " is not an absolute path");
-  const std::string data_dir = options.text("data-dir");
-  if (const std::string foreign = foreign_data_in(data_dir); !foreign.empty())
-    return bad_setting("data-dir", data_dir + " holds " + foreign +
-                                       ", which Skerry cannot use and would damage. Choose another directory");
+  TRY(check_no_foreign_data(options.text("data-dir")));
   const std::string token(trim(options.text("token")));
   if (!token.empty())
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);

@@ -130,6 +130,10 @@ for number, (file, found) in enumerate((("containers/shop/orders", "directory co
     check(start.returncode != 0 and found in start.stderr, "another program's directory is refused: " + start.stderr.strip())
     sh(SKERRY, "killall", *flags)
     check(found in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "and killall and uninstall leave it alone")
+sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
+listed = Server(net=False, data=TOP + "/listed")
+check(listed.alive(), "the directories that `skerry images` has created are not another program's")
+listed.close()
 
 directories(TOP + "/usb disk", TOP + "/etc", TOP + "/etc-work")
 sh("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={TOP}/etc,workdir={TOP}/etc-work", "overlay", "/etc")
