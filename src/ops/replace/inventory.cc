@@ -243,6 +243,7 @@ Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Ho
     for (const auto& [key, why] : copy.unreadable()) {
       now_[key]["stamp"] = kUnreadableStamp;
       fail_volume(key, why, parts_.clock.mono() - began + holding.every());
+      rests_[key].is_unreadable = true;
     }
   if (copied || !copied.error().is(Reason::kRequestEntityTooLarge) || !changes_format || keeps_format) return copied;
   for (const auto& volume : volumes.items())
@@ -362,13 +363,13 @@ std::string Inventory::copied_volumes(const Json& parts) const {
 }
 
 std::vector<std::string> Inventory::lost_claims(const Json& parts) const {
-  const auto is_readable = [](const Json& part) {
-    const std::string stamp = json::str(part, "stamp");
-    return !stamp.empty() && stamp != kUnreadableStamp;
+  const auto is_readable = [this](const std::string& key) {
+    const std::string stamp = json::str(now_, {key, "stamp"});
+    return !stamp.empty() && stamp != kUnreadableStamp && !(rests_.contains(key) && rests_.at(key).is_unreadable);
   };
   std::vector<std::string> claims;
   for (const auto& part : now_.items())
-    if (is_volume_key(part.key()) && parts.contains(part.key()) && !is_readable(part.value()) &&
+    if (is_volume_key(part.key()) && parts.contains(part.key()) && !is_readable(part.key()) &&
         !part.value().contains("restoring"))
       claims.push_back(claim_of_part(part.value()) + " (" + part.key().substr(kVolumeKey.size()) + ")");
   return claims;

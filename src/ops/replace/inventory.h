@@ -56,6 +56,7 @@ class Inventory {
   struct Rest {  // of a volume, a namespace's volumes or the layers, after a copy that froze pods or failed
     MonoTime until{};
     std::string trouble;
+    bool is_unreadable = false;
   };
   struct Observed {
     std::string disk_stamp, files_stamp;

@@ -25,6 +25,13 @@ def volumes():
     return [part for _, part in sorted(ledger(till)["parts"].items()) if "claim" in part]
 
 
+def are_copied():
+    try:
+        return len(volumes()) == 2 and all(largest_chunk(part).stat().st_size > 300000 for part in volumes())
+    except FileNotFoundError:  # The peer prunes a generation before the ledger names the next.
+        return False
+
+
 def replace(*flags):
     till.lose_power()
     Path(till.log).write_text("")
@@ -41,7 +48,7 @@ start_pod(server, "logger", "true", {"role": "db"}, claim="logs")
 PODS = {"data": "db", "logs": "logger"}
 for claim, pod in PODS.items():
     lan.until(f"{pod} writes", lambda claim=claim, pod=pod: run_in(till, pod, f"head -c 300000 /dev/urandom >/{claim}/large; sync; echo ok"))
-lan.until("both volumes are copied", lambda: len(volumes()) == 2 and all(largest_chunk(part).stat().st_size > 300000 for part in volumes()))
+lan.until("both volumes are copied", are_copied)
 till.lose_power()
 intact, damaged = volumes()
 layers = [part for key, part in ledger(till)["parts"].items() if key.startswith("layer/")]
