@@ -241,6 +241,7 @@ Result<bool> SqliteStore::apply_flush(const std::vector<Value>& values, bool las
 
 // SQLite syncs the database before it uses its log anew, so the log is all that may be missing on the disk.
 Result<uint64_t> SqliteStore::make_durable() {
+  const std::lock_guard syncing(sync_mutex_);
   std::unique_lock turn(turn_);
   const uint64_t index = position_.index;
   const int64_t last = TRY(last_entry());

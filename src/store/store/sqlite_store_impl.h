@@ -207,7 +207,8 @@ class SqliteStore final : public Copy {
   std::atomic<bool> wants_writeback_{false}, wants_checkpoint_{false};
   // It stays open, because the kernel reports a failed write only to descriptors that were open at the time.
   os::Fd wal_;
-  bool sync_failed_ = false;  // since the log was last emptied; under turn_
+  Mutex sync_mutex_;          // Taken before turn_. Of two syncs at once, only one would get the error.
+  bool sync_failed_ = false;  // since the log was last emptied; under sync_mutex_
 
   Mutex reader_mutex_;
   Database reader_;
