@@ -90,15 +90,12 @@ void Heartbeats::answer(LinkId link, const Copy& from, const Message& ping, Mono
   } else {
     reply.type = MessageType::kPong;
     pinged_at_[from.node] = now;
-    if (ping.attached) {
-      // After a reboot the primary's numbers begin again, and its last lease has expired.
-      const auto last = granted_at_.find(from.node);
-      const bool continues = last != granted_at_.end() && now - last->second < kTakeover;
-      granted_ping_[from.node] = std::max(ping.sequence, continues ? granted_ping_[from.node] : 0);
-      granted_at_[from.node] = now;
-    } else if (ping.sequence >= granted_ping_[from.node]) {  // An older one may arrive late, on an earlier connection.
-      granted_at_.erase(from.node);
-    }
+    // An older ping may arrive late, on an earlier connection. But after a reboot the numbers begin again.
+    LatestPing& latest = latest_pings_[from.node];
+    const bool is_latest = ping.sequence >= latest.sequence || now - latest.received_at >= kTakeover;
+    if (is_latest) latest = {.sequence = ping.sequence, .received_at = now};
+    if (ping.attached) granted_at_[from.node] = now;
+    else if (is_latest) granted_at_.erase(from.node);
   }
   links_.send(link, reply);
   links_.push();

@@ -66,6 +66,10 @@ class Heartbeats final : public LinkHandler {
     bool told_attached = false;
     std::optional<MonoTime> answered_at{}, lease_from{};
   };
+  struct LatestPing {
+    uint64_t sequence = 0;
+    MonoTime received_at{};
+  };
   bool is_active(MonoTime now) const;
   bool has_lease_from(const std::string& node, MonoTime now) const;
   bool has_lease(MonoTime now) const;
@@ -81,7 +85,7 @@ class Heartbeats final : public LinkHandler {
   std::map<std::string, Peer> peers_;  // By node. Empty unless this copy is the primary.
   std::vector<LinkId> to_close_;
   std::map<std::string, MonoTime> pinged_at_, granted_at_;  // By node.
-  std::map<std::string, uint64_t> granted_ping_;            // By node: the `sequence` of the latest ping with a lease.
+  std::map<std::string, LatestPing> latest_pings_;          // By node.
   uint64_t newer_term_ = 0;
   bool leased_ = false, expired_ = false;
 };

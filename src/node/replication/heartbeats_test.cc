@@ -63,5 +63,18 @@ TEST_CASE_FIXTURE(PingingPrimary, "heartbeats: a late ping from before an attach
   CHECK_FALSE(heartbeats.has_granted_lease());
 }
 
+TEST_CASE_FIXTURE(PingingPrimary, "heartbeats: a primary that has rebooted can still end its lease") {
+  const auto receive = [&](uint64_t sequence, bool attached) {
+    time += kPingInterval;
+    heartbeats.set_view({1, false, false, true, {{"b", "id-b"}}, {}});
+    heartbeats.on_message(1, "id-b",
+                          {.type = MessageType::kPing, .attached = attached, .term = 1, .sequence = sequence});
+  };
+  receive(1000, true);
+  for (uint64_t sequence = 1; sequence < 30; ++sequence) receive(sequence, true);
+  receive(30, false);
+  CHECK_FALSE(heartbeats.has_granted_lease());
+}
+
 }  // namespace
 }  // namespace skerry::replication
