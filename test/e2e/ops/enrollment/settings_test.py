@@ -93,11 +93,11 @@ hub.until("a failed write is repeated", lambda: "Done" in str(bergen.ask("GET", 
 hub.sees("bergen", "Healthy")
 SITES["oslo"]["machines"].append({"name": "b", "mac": mac(2)})
 roll_out(GOOD)
-hub.reaches("Complete")
+hub.reaches("Degraded")  # All waves have finished, but the machine is missing.
 hub.sees("oslo", "Degraded", "Git declares: b")
 second = hub.plug_in(2, *hub.with_token, node=True)
 hub.shows(2, "Approved", "Add `cluster-init: true`")
-SITES["oslo"]["settings"] = GOOD | {"cluster-init": True}
+SITES["oslo"]["settings"] = GOOD | {"cluster-init": True, "upgrade-timeout": "5m"}
 roll_out({})
 hub.reaches("Complete")
 check(bergen.tail(10**6).count("keeping the new") == 3 and max_pods(bergen) == "110", "the rollout waits until a site without settings has the defaults")
