@@ -1,8 +1,10 @@
 #include "store/raft/witness/place.h"
 
+#include <atomic>
 #include <climits>
 #include <cstdlib>
 
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
 #include "lib/os/mounts.h"
@@ -29,6 +31,18 @@ Result<HostAndPort> parse_place(const std::string& address) {
         Reason::kInvalid,
         in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a directory");
   return HostAndPort{url->host, static_cast<uint16_t>(port)};
+}
+
+Status check_share(const std::string& folder, Ask ask) {
+  char real[PATH_MAX];
+  if (!::realpath(folder.c_str(), real)) return {};
+  const std::vector<os::MountEntry> mounts = TRY(os::list_mounts());
+  TRY(check_locks_are_shared(real, mounts));
+  Status advisable = check_mount_is_advisable(real, mounts);
+  if (advisable || ask == Ask::kCreate) return advisable;
+  if (static std::atomic_flag has_warned; !has_warned.test_and_set())
+    LOG_WARN("raft", "the witness is not safe, because " << advisable.error().message << ". Move it to another share");
+  return {};
 }
 
 }  // namespace
@@ -73,8 +87,7 @@ Status create(const Member& witness, uint64_t cluster) {
 Result<Answer> ask(const Member& witness, const Request& request) {
   if (witness.address.starts_with('/')) {
     // Each time and on each server: a share is mounted by hand, and may be so differently tomorrow.
-    char real[PATH_MAX];
-    if (::realpath(witness.address.c_str(), real)) TRY(check_locks_are_shared(real, TRY(os::list_mounts())));
+    TRY(check_share(witness.address, request.ask));
     return answer_from_file(witness.address, request);
   }
   const HostAndPort place = TRY(parse_place(witness.address));

@@ -165,10 +165,17 @@ TEST_CASE("witness: shares whose locks stay on one machine are refused") {
   CHECK(!accepted("nfs", "rw,vers=3,nolock,local_lock=all"));
   CHECK(!accepted("nfs4", "rw,local_lock=posix", "/mnt/nas"));
   CHECK(!accepted("cifs", "rw,nobrl"));
-  CHECK(!accepted("cifs", "rw,cache=strict,nostrictsync"));
-  CHECK(!accepted("virtiofs", "rw"));
   CHECK(!accepted("fuse.sshfs", "rw"));
   CHECK(accepted("fuse.sshfs", "rw", "/mnt/nasty"));
+}
+
+TEST_CASE("witness: a mount that an earlier release has accepted keeps working, but is not advisable") {
+  for (const auto& [type, options] : {std::pair("virtiofs", "rw"), {"cifs", "rw,cache=strict,nostrictsync"}}) {
+    const std::vector<os::MountEntry> mounts{{"/", "/mnt/nas", type, "", options}};
+    CHECK(check_locks_are_shared("/mnt/nas/w", mounts));
+    CHECK_FALSE(check_mount_is_advisable("/mnt/nas/w", mounts));
+  }
+  CHECK(check_mount_is_advisable("/mnt/nas/w", {{"/", "/mnt/nas", "cifs", "", "rw,cache=strict"}}));
 }
 
 TEST_CASE("witness: a seal is OpenSSL's HMAC, with keys of any length") {

@@ -64,6 +64,20 @@ Result<Answer> create_record(const std::string& folder, const std::string& path,
   return Answer{true, {}};
 }
 
+const os::MountEntry* mount_holding(const std::string& folder, const std::vector<os::MountEntry>& mounts) {
+  const os::MountEntry* holder = nullptr;
+  for (const os::MountEntry& mount : mounts)
+    if ((mount.mount_point == "/" || starts_with(folder + "/", mount.mount_point + "/")) &&
+        (!holder || mount.mount_point.size() >= holder->mount_point.size()))
+      holder = &mount;
+  return holder;
+}
+
+Error keeps_locks_local(const os::MountEntry& mount, std::string_view how) {
+  return {Reason::kInvalid,
+          mount.mount_point + " is mounted with " + std::string(how) + ": other machines would not see its locks"};
+}
+
 }  // namespace
 
 std::string record_path(const std::string& folder, MemberId witness) {
@@ -100,25 +114,24 @@ Result<Answer> answer_from_file(const std::string& folder, const Request& reques
 }
 
 Status check_locks_are_shared(const std::string& folder, const std::vector<os::MountEntry>& mounts) {
-  const os::MountEntry* holder = nullptr;
-  for (const os::MountEntry& mount : mounts)
-    if ((mount.mount_point == "/" || starts_with(folder + "/", mount.mount_point + "/")) &&
-        (!holder || mount.mount_point.size() >= holder->mount_point.size()))
-      holder = &mount;
+  const os::MountEntry* holder = mount_holding(folder, mounts);
   if (!holder) return {};
-  auto refuse = [&](std::string_view how) {
-    return Error(Reason::kInvalid, holder->mount_point + " is mounted with " + std::string(how) +
-                                       ": other machines would not see its locks");
-  };
   // Of programs behind FUSE few pass locks on, and the kernel does not tell which.
   if (starts_with(holder->type, "fuse") && holder->type != "fuse.glusterfs" && holder->type != "fuse.ceph-fuse")
-    return refuse(holder->type);
+    return keeps_locks_local(*holder, holder->type);
+  for (const std::string_view option : split(holder->options, ','))
+    for (const std::string_view local : {"nolock", "local_lock=all", "local_lock=posix", "nobrl", "cache=loose"})
+      if (option == local) return keeps_locks_local(*holder, option);
+  return {};
+}
+
+Status check_mount_is_advisable(const std::string& folder, const std::vector<os::MountEntry>& mounts) {
+  const os::MountEntry* holder = mount_holding(folder, mounts);
+  if (!holder) return {};
   for (const std::string_view within_guest : {"virtiofs", "9p", "vboxsf"})
-    if (holder->type == within_guest) return refuse(holder->type);
+    if (holder->type == within_guest) return keeps_locks_local(*holder, holder->type);
   for (const std::string_view option : split(holder->options, ',')) {
-    for (const std::string_view local :
-         {"nolock", "local_lock=all", "local_lock=posix", "nobrl", "cache=loose", "cache=singleclient"})
-      if (option == local) return refuse(option);
+    if (option == "cache=singleclient") return keeps_locks_local(*holder, option);
     if (option == "nostrictsync")
       return Error(Reason::kInvalid,
                    holder->mount_point + " is mounted with nostrictsync: a power cut could undo a vote");

@@ -23,5 +23,7 @@ Result<Answer> answer_from_file(const std::string& folder, const Request& reques
 
 // Invalid if `folder`, a path without links, is mounted so that other machines would not see its locks.
 Status check_locks_are_shared(const std::string& folder, const std::vector<os::MountEntry>& mounts);
+// Likewise for unsafe mounts that earlier releases have accepted. A witness that exists there keeps working.
+Status check_mount_is_advisable(const std::string& folder, const std::vector<os::MountEntry>& mounts);
 
 }  // namespace skerry::raft::witness
