@@ -66,7 +66,8 @@ Status Commit::save() {
 std::string Commit::key_of(const FetchRequest& request) {
   const Json access = Json::array({request.tenant, request.is_anonymous, static_cast<int>(request.fallback),
                                    request.interval.count() > 0, request.origin.keys});
-  return tree::digest_of(gitops::origin_key(request.origin) + json::dump(access)).substr(0, 32);
+  return tree::digest_of(gitops::origin_key(request.origin) + json::dump(access))
+      .substr(0, CommitStore::kPartKeyLength);
 }
 
 std::optional<Commit::Part> Commit::known_part(const std::string& key) const {
@@ -87,7 +88,8 @@ Result<Commit::Part> Commit::part_with(const FetchRequest& request, source::Snap
 }
 
 Result<Commit::Part> Commit::load(const std::string& of_revision, const FetchRequest& request) const {
-  const CommitStore::Entry entry = TRY(services_.store.get(CommitStore::part_name(of_revision, key_of(request))));
+  const CommitStore::Entry entry =
+      TRY(services_.store.get_complete(CommitStore::part_name(of_revision, key_of(request))));
   const Json note = TRY(json::parse_json(entry.note));
   if (note.contains("own")) return part_with(request, {files()}, /*is_own=*/true);
   if (note.contains("whyNot")) return Part{request, FetchResult{.why_not = json::str(note, "whyNot")}};

@@ -1,5 +1,7 @@
 #include "delivery/fleet/commits/commit_store.h"
 
+#include <algorithm>
+
 #include "delivery/fleet/replication/secret_data.h"
 #include "lib/base/log.h"
 
@@ -32,6 +34,15 @@ Result<CommitStore::Entry> CommitStore::get(const std::string& name) {
   const tree::Store::Root root = TRY(trees_.root(name));
   const tree::Tree files = TRY(trees_.load(root.digest));
   return Entry{files, root.note};
+}
+
+Result<CommitStore::Entry> CommitStore::get_complete(const std::string& name) {
+  Entry entry = TRY(get(name));
+  if (std::ranges::all_of(entry.files.files(), [this](const tree::File& file) { return trees_.has(file.digest); }))
+    return entry;
+  if (shared_ == nullptr) return Error(Reason::kNotFound, "a file of " + name + " is lost");
+  TRY(shared_->copy_to(trees_, name));
+  return entry;
 }
 
 Status CommitStore::keep_only(const std::set<std::string>& revisions) {
@@ -70,6 +81,15 @@ Status CommitStore::record_version(const std::string& revision, const std::strin
 Result<std::string> CommitStore::recorded_version(const std::string& revision, const std::string& part) {
   if (client_ == nullptr) return std::string();
   return json::str(TRY(read_or_new(*client_, api::kConfigMaps, kVersionsPrefix + revision)), {"data", part});
+}
+
+bool CommitStore::has_movable_parts(const std::string& revision) {
+  if (client_ == nullptr) return false;
+  const auto map = read_or_new(*client_, api::kConfigMaps, kVersionsPrefix + revision);
+  if (!map) return true;
+  for (const auto& record : json::object_or_empty(json::find(*map, "data")).items())
+    if (record.key().size() == kPartKeyLength) return true;
+  return false;
 }
 
 Status CommitStore::keep_versions(const std::set<std::string>& revisions) {

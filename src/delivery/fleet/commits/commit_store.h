@@ -22,14 +22,19 @@ class CommitStore {
     tree::Tree files{};
     std::string note{};
   };
+  static constexpr size_t kPartKeyLength = 32;  // Other records of a revision have shorter names.
   static std::string part_name(const std::string& revision, const std::string& part) { return revision + "+" + part; }
 
   Status put(const std::string& name, const Entry& entry);
   Result<Entry> get(const std::string& name);  // NotFound only if no hub has it
+  // Also NotFound if one of its files is lost, so that it is fetched again.
+  Result<Entry> get_complete(const std::string& name);
   Status keep_only(const std::set<std::string>& revisions);
 
   Status record_version(const std::string& revision, const std::string& part, const std::string& version);
   Result<std::string> recorded_version(const std::string& revision, const std::string& part);  // empty: none
+  // Whether it has used a branch, a tag or a range of versions. True if that is unknown.
+  bool has_movable_parts(const std::string& revision);
 
  private:
   Status share(const std::string& name, const Entry& entry);

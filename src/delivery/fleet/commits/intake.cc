@@ -92,6 +92,7 @@ Result<client::Outcome> Intake::reconcile(const client::Key& /*key*/) {
       for (auto& entry : polls_) entry.second.due = {};
     }
   }
+  if (wanted && current) wanted->revision = name_for_rollout(*wanted, *current->commit);
   const bool polls = !wanted && current;
   if (polls) wanted = poll(*current->commit, offered, may_move);
   if (wanted) {
@@ -166,6 +167,15 @@ std::optional<Commit::Draft> Intake::poll(const Commit& current, const Commit::D
   if (!has_reason) return std::nullopt;
   draft.revision = commit_of_revision(current.revision()) + "-" + tree::digest_of(changes).substr(0, 6);
   return draft;
+}
+
+// After a force push or a change of gitops-path, the commit's name may already stand for another fleet file, or for
+// earlier versions of further repositories.
+std::string Intake::name_for_rollout(const Commit::Draft& draft, const Commit& current) const {
+  const auto stored = services_.store.get(draft.revision);
+  if (!stored || (stored->note == draft.file && !services_.store.has_movable_parts(draft.revision)))
+    return draft.revision;
+  return commit_of_revision(draft.revision) + "-" + tree::digest_of(current.revision() + " " + draft.file).substr(0, 6);
 }
 
 // A submodule that sites may have objects from must not be left out.

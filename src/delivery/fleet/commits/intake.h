@@ -64,6 +64,7 @@ class Intake final : client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
   std::optional<Commit::Draft> poll(const Commit& current, const Commit::Draft& offered, bool may_move);
   void add_arrived_submodules(const Commit& current, const Commit::Draft& offered, Commit::Draft& draft);
+  std::string name_for_rollout(const Commit::Draft& draft, const Commit& current) const;
   Status protect_submodules(Commit::Draft& draft, const Commit* current) const;
   Status check_removals(CommitReader& draft, const std::shared_ptr<Commit>& current) const;
   Status check_implied_layout(const Commit& draft, const std::shared_ptr<Commit>& current) const;

@@ -54,6 +54,11 @@ std::string root_source_key(const std::string& application) {
   return api::make_key(gitops::kAdministratorsNamespace, hub_source_name(application, /*is_repository=*/false));
 }
 
+// For example, the process that renders was killed. Its references are then unknown, and not empty.
+bool may_render_next_time(const Error& error) {
+  return error.is(Reason::kInternalError) || error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout);
+}
+
 }  // namespace
 
 ReferencesPtr ResolvedCommit::find(const std::string& inputs) {
@@ -202,7 +207,7 @@ Result<References> CommitReader::find_references(const SiteProfile& site, const 
   for (const Assignment& assignment : assignments) {
     if (!is_expanded(site, assignment)) continue;
     const Result<PackagePtr> package = layout_->package(site, assignment.name);
-    if (!package && assignment.lacks_remote)
+    if (!package && (assignment.lacks_remote || may_render_next_time(package.error())))
       return Error(Reason::kInvalid, assignment.name + ": " + package.error().message);
     if (!package) return References();  // The site gets no bundle, and shows why.
     const Package& made = **package;
