@@ -496,9 +496,9 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
   // Without its labels and settings, it would get what is not meant for it.
   if (declared_.newest && declared_.newest->site(site.name) && !declared_.complete->site(site.name)) return true;
   const auto index = roster_.index_or_queue(site, state.complete_revision);
-  if (index)
-    roster_.set_offer(site,
-                      {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
+  // A site that registers again may run a later commit, which a restored hub has forgotten. It then refuses this one.
+  const WallTime at = site.taken.empty() ? context_.clock.now() : state.completed;
+  if (index) roster_.set_offer(site, {.content = index->digest(), .revision = state.complete_revision, .at = at});
   return !needs_rendering(index);
 }
 
@@ -512,7 +512,8 @@ Status expire_confirmation(client::Client& client, const SiteRecord& site, const
 }
 
 Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet, Steps steps) {
-  const WaveState state = state_asked_for(fleet);
+  WaveState state = state_asked_for(fleet);
+  state.was_restored = !snapshot_.empty() && !has_planned_;
   const WallTime now = context_.clock.now();
   const bool is_complete = state.phase == WavePhase::kComplete && state.revision == roster_.revision();
   std::vector<const SiteRecord*> all;

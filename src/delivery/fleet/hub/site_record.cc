@@ -6,6 +6,8 @@
 namespace skerry::fleet {
 namespace {
 
+int64_t unix_seconds(WallTime time) { return std::chrono::floor<seconds>(time).time_since_epoch().count(); }
+
 std::string last_log_line(const Json& cause) {
   const std::vector<std::string> log = json::strings(json::find(cause, "log"));
   return log.empty() ? "" : "; last log line: " + log.back();
@@ -193,13 +195,14 @@ Order SiteRecord::order(const RolloutPolicy& policy) const {
   const bool returns = offer.is_rollback();
   Order order{.tree = offer.content,
               .revision = offer.revision,
-              .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
+              .made = unix_seconds(offer.at),
               .returns = returns,
               .confirmed = confirmed == offer.content,
               .time_zone = time_zone,
               // Any change makes the site retry, so it only has to reflect both ways to ask for that.
-              .attempt = (attempt & 0x7fffffff) + std::chrono::floor<seconds>(offer.retried).time_since_epoch().count(),
-              .round = offer.round};
+              .attempt = (attempt & 0x7fffffff) + unix_seconds(offer.retried),
+              .round = offer.round_id != 0 ? offer.round_id : offer.round,
+              .first_made = returns ? unix_seconds(offer.before_at) : 0};
   for (const MaintenanceWindow& window : policy.windows)
     if (!returns && window.sites.matches(labels))
       order.windows.push_back({.days = window.days, .from = window.from, .length = window.length});

@@ -42,7 +42,7 @@ struct SiteRecord : WaveSite {
   bool is_unknown = false;  // It lacks the information to tell its health.
   std::string room{};
   std::shared_ptr<const SiteRules> rules{};
-  WallTime seen{}, reported{};
+  WallTime reported{};
 
   std::string wave{};
 };

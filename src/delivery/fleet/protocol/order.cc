@@ -14,6 +14,7 @@ Json Order::to_json() const {
   if (confirmed) value["confirmed"] = true;
   if (attempt != 0) value["attempt"] = attempt;
   if (round != 0) value["round"] = round;
+  if (first_made != 0) value["firstMade"] = first_made;
   if (!windows.empty()) value["timeZone"] = time_zone;
   for (const MaintenanceWindow& window : windows) {
     Json& entry = value["windows"].emplace_back();
@@ -33,7 +34,8 @@ Order Order::from_json(const Json& value) {
               .confirmed = json::boolean(value, "confirmed"),
               .time_zone = json::str(value, "timeZone"),
               .attempt = json::integer(value, "attempt"),
-              .round = json::integer(value, "round")};
+              .round = json::integer(value, "round"),
+              .first_made = json::integer(value, "firstMade")};
   for (const Json& entry : json::list_of(value, "windows"))
     order.windows.push_back({.days = static_cast<unsigned>(json::integer(entry, "days")),
                              .from = seconds(json::integer(entry, "from")),

@@ -20,7 +20,10 @@ struct Order {
   std::string time_zone{};
   std::vector<MaintenanceWindow> windows{};  // none: at any time
   int64_t attempt = 0;                       // when it changes, the site retries the applications that have failed
-  int64_t round = 0;                         // Offer::round; 0 from an older hub
+  int64_t round = 0;                         // names the hub's round of commits; 0 from an older hub
+  int64_t first_made = 0;                    // of a rollback: `made` of the order to which it returns, if known
+
+  int64_t tree_offered() const { return first_made != 0 ? first_made : made; }
 
   Json to_json() const;
   static Order from_json(const Json& value);

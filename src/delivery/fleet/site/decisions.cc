@@ -44,7 +44,9 @@ std::optional<WallTime> closed_window(const Order& order, WallTime now) {
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site) {
   if (site.applications.empty()) return {};
   if (!site.hold.why.empty() && !(order.returns && site.degraded)) return site.hold;
-  if (!order.confirmed && order.made < site.last_made)
+  const bool returns_too_far =
+      order.first_made != 0 && order.tree != site.settled.tree && order.first_made < site.settled.tree_offered();
+  if (!order.confirmed && (order.made < site.last_made || returns_too_far))
     return {order.revision +
             " is older than what runs here: the hub may have been restored, or its clock set back. To apply it anyway: "
             "skerry hub confirm SITE"};

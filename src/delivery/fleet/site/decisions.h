@@ -27,6 +27,7 @@ struct SiteNow {
   WallTime time{};
   int64_t last_made = 0;  // of the order that it has taken
   std::string former{};   // the tree that it ran before
+  Order settled{};        // the oldest to which the order in question may roll it back
 };
 // When the order's next maintenance window opens, unless one is open.
 std::optional<WallTime> closed_window(const Order& order, WallTime now);

@@ -240,14 +240,19 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
   const auto next = store_.root(kNextTree), taken = store_.root(kTakenTree);
   if (!next) return Delay();
   if (!taken && !taken.error().is(Reason::kNotFound)) return taken.error();
-  const Order order = order_in(next);
-  if (order.tree != order_in(taken).tree) {
+  const Order order = order_in(next), last = order_in(taken);
+  if (order.tree != last.tree) {
     const tree::Tree whole = TRY(store_.load(next->digest));
     const std::vector<std::string> has = TRY(installer_.installed());
-    const bool degraded = json::str(delivery_, "health") == kSiteDegraded;
-    const SiteNow now{has, hold, degraded, clock_.now(), order_in(taken).made, order_in(store_.root(kFormerTree)).tree};
+    const SiteNow now{.applications = has,
+                      .hold = hold,
+                      .degraded = json::str(delivery_, "health") == kSiteDegraded,
+                      .time = clock_.now(),
+                      .last_made = last.made,
+                      .former = order_in(store_.root(kFormerTree)).tree,
+                      .settled = withdraws(order, last) ? order_in(store_.root(kSettledTree)) : last};
     if (Delay delay = delay_of(order, applications_in(whole), now); !delay.why.empty()) {
-      if (withdraws(order, order_in(taken))) TRY(return_to_settled(order, now));
+      if (withdraws(order, last)) TRY(return_to_settled(order, now));
       return delay;
     }
     TRY(take(order, whole));
@@ -276,8 +281,9 @@ Status RunningSite::return_to_settled(const Order& refused, SiteNow now) {
   const auto settled = store_.root(kSettledTree);
   if (!settled) return {};
   Order order = refused;
-  now.former = order.tree = order_in(settled).tree;
-  order.revision = order_in(settled).revision;
+  now.former = order.tree = now.settled.tree;
+  order.revision = now.settled.revision;
+  order.first_made = now.settled.tree_offered();
   const tree::Tree whole = TRY(store_.load(settled->digest));
   if (!delay_of(order, applications_in(whole), now).why.empty()) return {};
   controller_.enqueue(kInstallKey);  // The refused order is judged again against these applications.

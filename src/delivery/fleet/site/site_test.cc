@@ -139,6 +139,18 @@ TEST_CASE("site: when it takes a tree") {
       {"outside its window", {.windows = evening}, {{"a"}}, false},
       {"inside, by local time", {.time_zone = "Asia/Tokyo", .windows = evening}, {{"a"}}, true},
       {"from a restored hub", {.made = 1}, {.applications = {"a"}, .last_made = 2}, false},
+      {"a rollback beyond what it ran",
+       {.tree = "old", .made = 9, .returns = true, .first_made = 1},
+       {.applications = {"a"}, .settled = {.tree = "newer", .made = 2}},
+       false},
+      {"a rollback to a commit that it has missed",
+       {.tree = "missed", .made = 9, .returns = true, .first_made = 3},
+       {.applications = {"a"}, .settled = {.tree = "old", .made = 2}},
+       true},
+      {"a second rollback, rendered for other CRDs",
+       {.tree = "old too", .made = 9, .returns = true, .first_made = 1},
+       {.applications = {"a"}, .settled = {.tree = "old", .made = 5, .returns = true, .first_made = 1}},
+       true},
       {"its first", {.windows = evening}, {}, true},
   };
   for (auto one : cases) {

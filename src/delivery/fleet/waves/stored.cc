@@ -22,6 +22,8 @@ Json Offer::to_json() const {
   if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
   if (!unchanged_by.empty()) out["unchangedBy"] = unchanged_by;
   if (follows_site) out["followsSite"] = true;
+  if (before_at != WallTime()) out["beforeAt"] = format_rfc3339(before_at);
+  if (round_id != 0) out["roundId"] = round_id;
   return out;
 }
 
@@ -37,7 +39,9 @@ Offer Offer::from_json(const Json& stored) {
           .progressing_before = json::strings(json::find(stored, "progressingBefore")),
           .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime()),
           .unchanged_by = json::str(stored, "unchangedBy"),
-          .follows_site = json::boolean(stored, "followsSite")};
+          .follows_site = json::boolean(stored, "followsSite"),
+          .before_at = parse_rfc3339(json::str(stored, "beforeAt")).value_or(WallTime()),
+          .round_id = json::integer(stored, "roundId")};
 }
 
 Json WaveState::to_json() const {
@@ -51,6 +55,9 @@ Json WaveState::to_json() const {
   if (soak_began) out["soakBegan"] = format_rfc3339(*soak_began);
   if (!why_stopped.empty()) out["whyStopped"] = why_stopped;
   if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
+  if (round_id != 0) out["roundId"] = round_id;
+  if (completed != WallTime()) out["completed"] = format_rfc3339(completed);
+  if (is_from_snapshot) out["fromSnapshot"] = true;
   return out;
 }
 
@@ -62,7 +69,10 @@ WaveState WaveState::from_json(const Json& stored) {
                   .wave_began = parse_rfc3339(json::str(stored, "waveBegan")).value_or(WallTime()),
                   .soak_began = parse_rfc3339(json::str(stored, "soakBegan")),
                   .why_stopped = json::str(stored, "whyStopped"),
-                  .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime())};
+                  .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime()),
+                  .round_id = json::integer(stored, "roundId"),
+                  .is_from_snapshot = json::boolean(stored, "fromSnapshot")};
+  state.completed = parse_rfc3339(json::str(stored, "completed")).value_or(state.wave_began);  // An older hub has none.
   for (WavePhase phase : {WavePhase::kProgressing, WavePhase::kStopped})
     if (json::str(stored, "phase") == kWavePhaseNames[static_cast<int>(phase)]) state.phase = phase;
   return state;

@@ -63,6 +63,18 @@ enum class Standing {
   kSilent,   // took it, and has not been heard of since
 };
 
+// The sites of the current wave. `begun` and `unhealthy` include those of earlier waves.
+struct WaveTally {
+  size_t begun = 0;
+  std::vector<const WaveSite*> unhealthy{}, silent{};
+  size_t awaited = 0;
+  size_t trying = 0;  // awaited, and has taken the commit
+  size_t healthy = 0;
+  size_t passed = 0;   // healthy or excused
+  size_t watched = 0;  // passed, and online
+  size_t declined = 0;
+};
+
 class WavePlanner {
  public:
   WavePlanner(const RolloutPolicy& policy, const WaveState& state, std::span<const WaveSite> sites, bool paused,
@@ -75,6 +87,11 @@ class WavePlanner {
 
   WavePlan plan(const std::string& revision) {
     if (std::exchange(state_.retry_asked, false)) state_.retried = now_;
+    // The round may have ended after the snapshot, so sites must not take a rollback for a part of it.
+    if (std::exchange(state_.was_restored, false)) {
+      renew_round_id();
+      state_.is_from_snapshot = true;
+    }
     if (state_.revision != revision) begin(revision);
     state_.wave = std::min(state_.wave, policy_.waves.size() - 1);
     assign_waves();
@@ -93,9 +110,17 @@ class WavePlanner {
   }
 
  private:
+  void renew_round_id() {
+    state_.round_id = std::max(state_.round_id + 1, std::chrono::floor<seconds>(now_).time_since_epoch().count());
+  }
+
   void begin(const std::string& revision) {
-    if (state_.phase == WavePhase::kComplete) ++state_.round;
+    if (state_.phase == WavePhase::kComplete) {
+      ++state_.round;
+      renew_round_id();
+    }
     state_.revision = revision;
+    state_.is_from_snapshot = false;
     state_.phase = WavePhase::kProgressing;
     state_.why_stopped.clear();
     begin_wave(0);
@@ -111,6 +136,7 @@ class WavePlanner {
     if (state_.wave + 1 < policy_.waves.size()) return begin_wave(state_.wave + 1);
     state_.phase = WavePhase::kComplete;
     state_.complete_revision = state_.revision;
+    state_.completed = now_;
     state_.soak_began.reset();
   }
 
@@ -193,47 +219,66 @@ class WavePlanner {
     return std::ranges::any_of(plan_.wave_of, [&](int wave) { return std::cmp_greater(wave, state_.wave); });
   }
 
-  // Stops the roll-out if it has done harm.
-  bool may_leave_wave() {
+  // Whether an absent site has had the chance to take the commit.
+  static bool has_declined(const WaveSite& site) {
+    if (site.not_now) return false;
+    const bool has_objected = site.waits || !site.complaint.empty();
+    return site.online || (has_objected && site.offer.content == site.wanted && site.seen >= site.offer.at);
+  }
+
+  WaveTally tally_sites() {
     const int current = static_cast<int>(state_.wave);
-    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0, watched = 0, overdue = 0;
-    std::vector<const WaveSite*> unhealthy, silent;
+    WaveTally tally;
     for (size_t i = 0; i < sites_.size(); ++i) {
       if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
       const WaveSite& site = sites_[i];
       const Standing is = standing(site);
-      ++begun;
-      if (is == Standing::kUnhealthy) unhealthy.push_back(&site);
+      ++tally.begun;
+      if (is == Standing::kUnhealthy) tally.unhealthy.push_back(&site);
       if (plan_.wave_of[i] < current) continue;
-      if (is == Standing::kSilent) silent.push_back(&site);
-      awaited += is == Standing::kAwaited;
-      trying += is == Standing::kAwaited && site.taken == site.wanted;
-      healthy += is == Standing::kHealthy;
-      excused += is == Standing::kExcused;
-      watched += site.online && (is == Standing::kHealthy || is == Standing::kExcused);
-      overdue += is == Standing::kAbsent && site.online && !site.not_now;
+      if (is == Standing::kSilent) tally.silent.push_back(&site);
+      const bool has_passed = is == Standing::kHealthy || is == Standing::kExcused;
+      tally.awaited += is == Standing::kAwaited;
+      tally.trying += is == Standing::kAwaited && site.taken == site.wanted;
+      tally.healthy += is == Standing::kHealthy;
+      tally.passed += has_passed;
+      tally.watched += has_passed && site.online;
+      tally.declined += is == Standing::kAbsent && has_declined(site);
     }
+    return tally;
+  }
+
+  size_t allowed_unhealthy(const WaveTally& tally) const {
     const auto bound = static_cast<size_t>(policy_.max_unhealthy);
-    const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
-    if (unhealthy.size() > allowed)
-      stop(unhealthy,
-           " of " + std::to_string(begun) + " sites turned unhealthy (the limit is " + std::to_string(allowed) + ")");
-    else if (awaited == 0 && healthy == 0 && silent.size() > allowed)
-      stop(silent, " of its sites became unreachable after receiving the commit, and none is healthy");
+    return policy_.max_unhealthy_is_percent ? tally.begun * bound / 100 : bound;
+  }
+
+  void stop_if_harmful(const WaveTally& tally) {
+    const size_t allowed = allowed_unhealthy(tally);
+    if (tally.unhealthy.size() > allowed)
+      stop(tally.unhealthy, " of " + std::to_string(tally.begun) + " sites turned unhealthy (the limit is " +
+                                std::to_string(allowed) + ")");
+    else if (tally.awaited == 0 && tally.healthy == 0 && tally.silent.size() > allowed)
+      stop(tally.silent, " of its sites became unreachable after receiving the commit, and none is healthy");
+  }
+
+  // Stops the roll-out if it has done harm.
+  bool may_leave_wave() {
+    const WaveTally tally = tally_sites();
+    stop_if_harmful(tally);
     if (state_.phase == WavePhase::kStopped || paused_) return false;
     // The commit may be why its sites have gone offline since they were healthy, or why they refuse it.
-    const bool lacks_evidence = watched == 0 && healthy + excused + overdue > 0 && has_later_sites();
-    if (lacks_evidence && awaited == 0)
-      waits_for_ =
-          healthy + excused > 0 ? "one of them to be online again" : "one of them to be healthy with the commit";
+    const bool lacks_evidence = tally.watched == 0 && tally.passed + tally.declined > 0 && has_later_sites();
+    if (lacks_evidence && tally.awaited == 0)
+      waits_for_ = tally.passed > 0 ? "one of them to be online again" : "one of them to be healthy with the commit";
     if (!state_.soak_began) {
-      if (awaited > 0 || lacks_evidence) return false;
-      if (healthy + excused == 0) return true;  // there is nothing to watch
+      if (tally.awaited > 0 || lacks_evidence) return false;
+      if (tally.passed == 0) return true;  // there is nothing to watch
       state_.soak_began = now_;
     }
     // Sites that come back meanwhile do not begin the soak anew: in a large fleet some always do.
-    return !is_before(*state_.soak_began + policy_.waves[state_.wave].soak) && unhealthy.size() + trying <= allowed &&
-           !lacks_evidence;
+    return !is_before(*state_.soak_began + policy_.waves[state_.wave].soak) && !lacks_evidence &&
+           tally.unhealthy.size() + tally.trying <= allowed_unhealthy(tally);
   }
 
   bool may_change_now(const WaveSite& site) {
@@ -262,6 +307,7 @@ class WavePlanner {
     offer.follows_site = false;
     offer.unchanged_by.clear();
     offer.at = now_;
+    offer.round_id = state_.round_id;
     return offer;
   }
 
@@ -295,6 +341,7 @@ class WavePlanner {
     if (!was_moved(site)) {
       offer.before = offer.content;
       offer.before_revision = offer.revision;
+      offer.before_at = offer.at;
       offer.round = state_.round;
       offer.was_unhealthy = site.health == SiteHealth::kUnhealthy;
       offer.failed_before = site.failed;
@@ -302,7 +349,10 @@ class WavePlanner {
     }
     offer.content = site.wanted;
     offer.revision = state_.revision;
-    offer.at = now_;
+    // A site refuses an offer that is older than what it runs.
+    const bool may_be_ahead = state_.is_from_snapshot && !site.taken.empty() && site.taken != site.offer.content;
+    offer.at = may_be_ahead ? std::max(offer.at, state_.completed) : now_;
+    offer.round_id = state_.round_id;
     return offer;
   }
 

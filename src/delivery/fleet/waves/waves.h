@@ -28,6 +28,8 @@ struct Offer {
   WallTime retried{};          // when the site was last asked to retry what has failed
   std::string unchanged_by{};  // the newest later commit of the round that has left `content` as it is
   bool follows_site = false;   // It goes back to `before` because the site has changed, for example its labels.
+  WallTime before_at{};        // when `before` was offered
+  int64_t round_id = 0;        // WaveState::round_id at `at`; 0 from an older release
 
   bool is_rollback() const { return content == before && !follows_site; }
 
@@ -57,6 +59,7 @@ struct WaveSite {
   bool excused = false;                    // it is unhealthy because one of its nodes is down
   std::vector<std::string> progressing{};  // the progressing applications that it has named
   bool omits_applications = false;         // more are degraded or progressing than its report has room for
+  WallTime seen{};                         // when it last reported, or was last heard before it went offline
 };
 
 enum class WavePhase { kComplete, kProgressing, kStopped };
@@ -73,6 +76,11 @@ struct WaveState {
   std::string why_stopped{};
   WallTime retried{};        // when an administrator last asked for a retry
   bool retry_asked = false;  // since the last plan; not stored
+  // What sites know the round by. Unlike `round`, it does not repeat after a hub has been restored.
+  int64_t round_id = 0;
+  WallTime completed{};           // when `complete_revision` went through
+  bool is_from_snapshot = false;  // No commit has begun since a restore, so sites may run later ones.
+  bool was_restored = false;      // since the last plan; not stored
 
   bool operator==(const WaveState&) const = default;
   Json to_json() const;

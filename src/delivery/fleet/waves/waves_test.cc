@@ -205,6 +205,54 @@ TEST_CASE("waves: canaries that are online and refuse the commit hold it back un
   CHECK(fleet.state.phase == kComplete);
 }
 
+TEST_CASE("waves: a canary that refuses the commit still holds it back when it has gone offline") {
+  for (const bool has_seen_offer : {true, false}) {
+    Fleet fleet;
+    fleet.push("new");
+    fleet.offer();
+    fleet.sites[0].waits = true;
+    fleet.sites[0].seen = fleet.now + (has_seen_offer ? 1min : -1min);
+    fleet.sites[0].online = fleet.sites[1].online = false;
+    fleet.run(3h);
+    CHECK(fleet.running("new") == (has_seen_offer ? 0 : 18));
+  }
+}
+
+TEST_CASE("waves: a restored hub gives no round the name of one that sites may know") {
+  for (const auto age_of_rollout : {1min, 60min}) {
+    Fleet fleet;
+    fleet.push("new");
+    fleet.run(age_of_rollout);
+    Fleet restored = fleet;
+    fleet.push("newer");
+    fleet.run(1h);
+    restored.now = fleet.now;
+    restored.state.was_restored = true;
+    restored.push("newest");
+    restored.offer();
+    CHECK(restored.sites[0].offer.round == fleet.sites[0].offer.round);
+    CHECK(restored.sites[0].offer.round_id > fleet.sites[0].offer.round_id);
+  }
+}
+
+TEST_CASE("waves: a restored hub does not present the snapshot's commit as new to a site that is ahead") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(1h);
+  const WallTime snapshot = fleet.now;
+  fleet.now += 24h;
+  fleet.state.was_restored = true;
+  fleet.offer();
+  fleet.sites[0].taken = fleet.sites[1].taken = "newer";
+  fleet.sites[0].offer = {};
+  fleet.sites[1].wanted = fleet.sites[2].wanted = "new, with another label";
+  fleet.offer();
+  for (int i = 0; i < 3; ++i) {
+    CHECK(fleet.sites[i].offer.content == fleet.sites[i].wanted);
+    CHECK((fleet.sites[i].offer.at <= snapshot) == (i < 2));
+  }
+}
+
 TEST_CASE("waves: an application that had failed, or a node that is down, excuses nothing else") {
   const auto phase_after = [](const std::vector<std::string>& failed, bool node_is_down) {
     Fleet fleet;
