@@ -53,6 +53,11 @@ Json boat(const std::string& name, Json spec, Json owners = Json::array()) {
           {"spec", std::move(spec)}};
 }
 
+Json owner(const api::ObjectPtr& object, const char* api_version, const char* kind) {
+  return Json::array(
+      {{{"apiVersion", api_version}, {"kind", kind}, {"name", object->meta().name}, {"uid", object->meta().uid}}});
+}
+
 struct Harbour {
   const std::string dir = "/tmp/skerry-custom-kinds-test." + std::to_string(::getpid());
   std::unique_ptr<apiserver::TestServer> server;
@@ -149,10 +154,6 @@ TEST_CASE("custom kinds: served like built-in ones, and gone with their definiti
   CHECK(document->find("application/strategic-merge-patch+json") == std::string::npos);
 
   SUBCASE("owners and namespaces take custom objects along") {
-    auto owner = [](const api::ObjectPtr& object, const char* api_version, const char* kind) {
-      return Json::array(
-          {{{"apiVersion", api_version}, {"kind", kind}, {"name", object->meta().name}, {"uid", object->meta().uid}}});
-    };
     auto map = h.client->create(api::kConfigMaps, "default", {{"metadata", {{"name", "m"}}}});
     REQUIRE(map);
     auto owned = h.client->create(kBoats, "default", boat("owned", {{"length", 1}}, owner(*map, "v1", "ConfigMap")));
@@ -222,6 +223,67 @@ TEST_CASE("custom kinds: served like built-in ones, and gone with their definiti
   CHECK(h.eventually([&] { return !h.server->catalog().find(kBoats); }));
   if (h.client->get(api::kCustomResourceDefinitions, "", "bottles.example.com"))
     CHECK(h.eventually([&] { return h.condition("bottles.example.com", "Established").starts_with("True"); }));
+}
+
+TEST_CASE("custom kinds: nothing keeps a deleted definition, or what its objects have owned") {
+  Harbour h;
+  const std::string name = "boats.example.com";
+  h.define(definition_of("boats", "Boat"));
+  REQUIRE(h.eventually([&] { return h.condition(name, "Established").starts_with("True"); }));
+  const api::ObjectPtr made = h.client->create(kBoats, "default", boat("a", {{"length", 3}})).value();
+
+  const api::Gvr roles{"rbac.authorization.k8s.io", "v1", "clusterroles"};
+  REQUIRE(h.client->create(
+      roles, "", {{"metadata", {{"name", "not-owned"}, {"ownerReferences", owner(made, "example.com/v1", "Boat")}}}}));
+
+  SUBCASE("many dependents") {
+    for (int i = 0; i < 50; ++i)
+      REQUIRE(h.client->create(
+          api::kSecrets, "default",
+          {{"metadata",
+            {{"name", "s" + std::to_string(i)}, {"ownerReferences", owner(made, "example.com/v1", "Boat")}}}}));
+  }
+  SUBCASE("a dead webhook") {
+    REQUIRE(h.client->create({"admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"}, "",
+                             Json::parse(R"({"metadata": {"name": "operator"}, "webhooks": [{
+      "name": "boats.example.com", "clientConfig": {"url": "https://127.0.0.1:1"}, "sideEffects": "None",
+      "admissionReviewVersions": ["v1"], "rules": [{"operations": ["DELETE"], "apiGroups": ["example.com"],
+      "apiVersions": ["*"], "resources": ["boats"]}]}]})")));
+    CHECK_FALSE(h.client->remove_collection(kBoats, "default"));
+  }
+  SUBCASE("no served version") {
+    Json definition = h.client->get(api::kCustomResourceDefinitions, "", name).value()->json();
+    for (Json& version : definition["spec"]["versions"]) version["served"] = false;
+    REQUIRE(h.client->update(api::kCustomResourceDefinitions, "", definition));
+    REQUIRE(h.eventually([&] { return !h.server->catalog().find(kBoats); }));
+  }
+  REQUIRE(h.client->remove(api::kCustomResourceDefinitions, "", name));
+  CHECK(h.eventually([&] { return h.is_gone(api::kCustomResourceDefinitions, "", name); }));
+  CHECK(h.server->registry().count(kBoats) == 0);
+  CHECK(h.eventually([&] { return h.client->list(api::kSecrets, "default").value().items.empty(); }));
+  CHECK(h.client->get(roles, "", "not-owned"));  // A cluster-scoped object cannot belong to a namespaced one.
+}
+
+TEST_CASE("custom kinds: objects are orphaned although their storage version has changed") {
+  Harbour h;
+  const std::string name = "boats.example.com";
+  h.define(definition_of("boats", "Boat"));
+  REQUIRE(h.eventually([&] { return h.condition(name, "Established").starts_with("True"); }));
+  const api::ObjectPtr map = h.client->create(api::kConfigMaps, "default", {{"metadata", {{"name", "m"}}}}).value();
+  for (int i = 0; i < 200; ++i)
+    REQUIRE(h.client->create(kBoats, "default",
+                             boat("b" + std::to_string(i), {{"length", 1}}, owner(map, "v1", "ConfigMap"))));
+  Json versions = definition_of("boats", "Boat")["spec"]["versions"];
+  std::swap(versions[0]["storage"], versions[1]["storage"]);
+  REQUIRE(h.client->patch(api::kCustomResourceDefinitions, "", name, api::PatchType::kMerge,
+                          {{"spec", {{"versions", versions}}}}));
+  REQUIRE(h.eventually([&] { return h.server->catalog().find_custom("example.com", "boats")->version == "v2"; }));
+  api::Options orphaning;
+  orphaning.propagation_policy = "Orphan";
+  REQUIRE(h.client->remove(api::kConfigMaps, "default", "m", orphaning));
+  REQUIRE(h.eventually([&] { return h.is_gone(api::kConfigMaps, "default", "m"); }));
+  const api::List boats = h.client->list(kBoats, "default").value();
+  CHECK(std::ranges::count_if(boats.items, [](auto& one) { return one->meta().owners.empty(); }) == 200);
 }
 
 TEST_CASE("custom kinds: what the stored version has by default comes to what another one wrote, and to the status") {

@@ -23,6 +23,8 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
 // Creating in a namespace that does not exist is NotFound, in one that is being deleted Forbidden; default,
 // kube-system and kube-public cannot be deleted.
 std::unique_ptr<Plugin> make_namespace_lifecycle(Reader reader);
+// The same after all webhooks, because the namespace may have been deleted and emptied while they were called.
+std::unique_ptr<Plugin> make_namespace_recheck(Reader reader);
 // What containers, pods and claims may ask for, and get where they do not say, after the namespace's LimitRanges.
 std::unique_ptr<Plugin> make_limit_ranger(Reader reader);
 // The class that is marked as the default, for claims and Ingresses that name none.

@@ -70,6 +70,10 @@ TEST_CASE("namespace lifecycle: only into namespaces that are there and stay") {
   CHECK(ending.error().message ==
         "pods \"p\" is forbidden: unable to create new content in namespace b because it is being terminated");
   CHECK(ending.error().details->causes.at(0).reason == "NamespaceTerminating");
+
+  const auto after_webhooks = make_namespace_recheck(world.reader());
+  CHECK(run(*after_webhooks, create(api::kPods, "a"), &p));
+  CHECK_FALSE(run(*after_webhooks, create(api::kPods, "b"), &p));
 }
 
 TEST_CASE("service account: the token is mounted once, unless somebody says no") {

@@ -197,6 +197,7 @@ struct ControlPlane::State {
     admission.add(admission::make_drain_protection(reader, {options.members, responds}, clock));
     admission.add(admission::make_validating_policies(policies));
     admission.add(admission::make_validating_webhooks(reader, parts));
+    admission.add(admission::make_namespace_recheck(reader));
   }
 
   const ControlPlaneOptions options;

@@ -144,6 +144,10 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
   hooks.validate = [&](api::Verb operation, const Json* object, const Json* old, api::ManagedTexts managed) {
     return validate({asked, *row, operation, object, old, {}, managed}, passage);
   };
+  // As in Kubernetes, no webhook or policy can keep the objects of a deleted CRD.
+  if (request.verb == api::Verb::kDeleteCollection && !request.may_wait && row->custom &&
+      !row->allows(api::Verb::kCreate))
+    hooks.validate = nullptr;
   hooks.authorize_create = [&]() {
     api::Request create = asked;
     create.verb = api::Verb::kCreate;

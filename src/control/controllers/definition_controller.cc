@@ -9,7 +9,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr auto kUntilDeleted = milliseconds(500);  // finalizers of others
-constexpr auto kUntilListed = milliseconds(5000);  // until a version is served
+constexpr auto kUntilListed = milliseconds(5000);  // until the storage version is served
 constexpr std::string_view kCleanup = "customresourcecleanup.apiextensions.k8s.io";
 
 std::string group_of(const std::string& name) { return name.substr(name.find('.') + 1); }
@@ -80,7 +80,7 @@ Result<Outcome> DefinitionController::clean_up(Json definition) {
     if (!gone || !*gone) {
       const bool changed =
           gone ? say("True", "InstanceDeletionInProgress", "CustomResource deletion is in progress")
-               : say("True", "InstanceDeletionFailed", "could not list instances: " + gone.error().message);
+               : say("True", "InstanceDeletionFailed", "could not delete instances: " + gone.error().message);
       if (changed) TRY(client().update_status(api::kCustomResourceDefinitions, "", std::move(definition)));
       return Outcome{gone ? kUntilDeleted : kUntilListed};
     }
@@ -101,7 +101,11 @@ Result<bool> DefinitionController::empty(const api::Gvr& gvr) {
   std::set<std::string> namespaces;
   for (auto& object : TRY(client().list(gvr)).items) namespaces.insert(object->meta().ns);
   for (const std::string& ns : namespaces) TRY(ignore_not_found(client().remove_collection(gvr, ns)));
-  return namespaces.empty() || TRY(client().list(gvr)).items.empty();
+  // The garbage collector has to see these deletions before their kind is gone.
+  const MonoTime now = context_.executor.clock().mono();
+  if (!namespaces.empty()) last_deletion_[gvr] = now;
+  std::erase_if(last_deletion_, [&](const auto& last) { return now - last.second >= kUntilDeleted; });
+  return !last_deletion_.contains(gvr);
 }
 
 }  // namespace skerry::controllers

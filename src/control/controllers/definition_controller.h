@@ -2,6 +2,8 @@
 // the objects before a definition goes (its finalizer). The rows themselves: control/apiserver/custom_kinds.h.
 #pragma once
 
+#include <map>
+
 #include "control/controllers/definition_plan.h"
 #include "control/controllers/part.h"
 #include "lib/base/guarded.h"
@@ -22,6 +24,7 @@ class DefinitionController final : public Part {
   Result<Json> write_status(Json definition);
 
   Guarded<AcceptedNames> names_;
+  std::map<api::Gvr, MonoTime> last_deletion_;  // the reconciler's own
 };
 
 }  // namespace skerry::controllers

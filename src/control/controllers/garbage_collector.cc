@@ -79,10 +79,21 @@ void GarbageCollector::follow_custom_kinds() {
     }
     custom_caches_ = std::move(now);
   }
-  for (auto& [gvr, c] : begun) c->start();
+  // First, because the cache of another version brings objects with the same UIDs.
   for (auto& [gvr, c] : before) {
     c->stop();
-    for (auto& object : c->all()) on_change(gvr, object, nullptr);
+    forget(c->all());
+  }
+  for (auto& [gvr, c] : begun) c->start();
+}
+
+// Unlike deleted objects, these may still exist.
+void GarbageCollector::forget(const std::vector<api::ObjectPtr>& objects) {
+  for (const api::ObjectPtr& object : objects) {
+    std::unique_lock l(mutex_);
+    const std::vector<std::string> look = graph_.erase(object->meta().uid);
+    l.unlock();
+    enqueue_all(look);
   }
 }
 
@@ -121,7 +132,10 @@ void GarbageCollector::on_change(const api::Gvr& gvr, const api::ObjectPtr& befo
   std::vector<std::string> look;
   {
     std::lock_guard l(mutex_);
-    if (before && (!after || after->meta().uid != before->meta().uid)) look = graph_.erase(before->meta().uid);
+    if (before && (!after || after->meta().uid != before->meta().uid)) {
+      look = graph_.erase(before->meta().uid);
+      graph_.note_deleted(before->meta());
+    }
     if (after) {
       auto more = graph_.put(gvr, after);
       look.insert(look.end(), more.begin(), more.end());
@@ -212,6 +226,8 @@ Result<OwnerState> GarbageCollector::owner_state(const GcNode& node, const api::
                                                  bool& unknown) {
   auto row = context_.catalog.find_kind(owner.api_version, owner.kind);
   if (!row) {
+    // Its CRD may have been deleted right after it.
+    if (std::lock_guard l(mutex_); graph_.was_deleted(owner.uid, node.ns)) return OwnerState::kAbsent;
     unknown = true;
     return OwnerState::kSolid;
   }

@@ -1,7 +1,8 @@
 // GarbageCollector: deletes what nobody owns any more, and carries out foreground deletion and orphaning.
 //
 // Over every stored kind; custom ones as they come and go. Keys are uids. That an owner is gone is always confirmed by
-// asking the server, so that a cache that is behind never deletes anything.
+// asking the server, so that a cache that is behind never deletes anything. If its kind is gone too, only an observed
+// deletion counts.
 #pragma once
 
 #include <map>
@@ -31,6 +32,7 @@ class GarbageCollector final : public Part {
   void on_change(const api::Gvr& gvr, const api::ObjectPtr& before, const api::ObjectPtr& after);
   // Kinds come and go with CustomResourceDefinitions.
   void follow_custom_kinds();
+  void forget(const std::vector<api::ObjectPtr>& objects);
   bool awaits_custom_kinds() const;
   std::shared_ptr<client::Cache> custom_cache(const api::Gvr& gvr) const;
   api::ObjectPtr cached(const api::Gvr& gvr, const std::string& key) const;

@@ -34,8 +34,19 @@ void GcGraph::unlink(const Entry& entry) {
   for (const auto& owner : entry.object->meta().owners)
     if (const auto d = dependents_.find(owner.uid); d != dependents_.end()) {
       d->second.erase(&entry);
-      if (d->second.empty()) dependents_.erase(d);
+      if (!d->second.empty()) continue;
+      deleted_.erase(owner.uid);
+      dependents_.erase(d);
     }
+}
+
+void GcGraph::note_deleted(const api::Meta& owner) {
+  if (has_dependents(owner.uid)) deleted_[owner.uid] = owner.ns;
+}
+
+bool GcGraph::was_deleted(const std::string& uid, const std::string& ns) const {
+  const auto owner = deleted_.find(uid);
+  return owner != deleted_.end() && (owner->second.empty() || owner->second == ns);
 }
 
 void GcGraph::add_dependents(const std::string& uid, std::vector<std::string>& look) const {

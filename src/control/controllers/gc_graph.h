@@ -37,6 +37,10 @@ class GcGraph {
   std::vector<std::string> put(const api::Gvr& gvr, const api::ObjectPtr& object);
   // An object is gone; likewise.
   std::vector<std::string> erase(const std::string& uid);
+  // The deletion of an owner is remembered for as long as it has dependents.
+  void note_deleted(const api::Meta& owner);
+  // False also if an object in the namespace `ns` cannot belong to that owner.
+  bool was_deleted(const std::string& uid, const std::string& ns) const;
 
   // A copy, or nothing.
   std::optional<GcNode> find(const std::string& uid) const;
@@ -75,6 +79,7 @@ class GcGraph {
   std::set<api::Gvr> kinds_;
   std::unordered_set<Entry, UidHash, SameUid> nodes_;
   std::unordered_map<std::string, std::set<const Entry*, ByUid>> dependents_;  // by the owner's uid
+  std::unordered_map<std::string, std::string> deleted_;                       // the namespace, by a key of dependents_
 };
 
 // What becomes of an object with owners, none of which is in doubt.

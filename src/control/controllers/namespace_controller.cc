@@ -84,23 +84,21 @@ Result<Outcome> NamespaceController::reconcile(const Key& name) {
 
   NamespaceContent content;
   empty_collection(api::kPods, name, content);
+  api::RemoteKinds remote = remote_kinds_ ? remote_kinds_() : api::RemoteKinds();
   if (content.empty()) {
     for (auto& row : context_.catalog.collections()) {
       if (!row->namespaced || row->gvr() == api::kPods || !row->allows(api::Verb::kDeleteCollection)) continue;
       empty_collection(row->gvr(), name, content);
     }
-  }
-  if (content.empty() && remote_kinds_) {
-    api::RemoteKinds remote = remote_kinds_();
     for (const auto& gvr : remote.deletable) empty_collection(gvr, name, content);
-    content.away = std::move(remote.away);
   }
+  content.away = std::move(remote.away);
   Json status = json::object_or_empty(json::find(ns, "status"));
   if (set_deletion_conditions(status, content, now_text())) {
     ns["status"] = std::move(status);
     ns = TRY(client().update_status(api::kNamespaces, "", std::move(ns)))->json();
   }
-  if (!content.empty()) return Outcome{content.away.empty() ? kLookAgain : kAskAgain};
+  if (!content.empty()) return Outcome{content.away.empty() || !content.remaining.empty() ? kLookAgain : kAskAgain};
 
   Json rest = Json::array();
   for (auto& f : json::array_or_empty(json::find(ns, {"spec", "finalizers"})))

@@ -1,8 +1,7 @@
 // NamespaceController: empties a namespace that is being deleted, then lets it go (its finalizer "kubernetes").
 //
-// Pods go first, so that they end while what they use (Secrets, ConfigMaps, ...) is still there; what other servers
-// keep there (APIServices) goes last. While one of these is away, and may keep something, the namespace stays, and says
-// so.
+// Pods go first, so that they end while what they use (Secrets, ConfigMaps, ...) is still there. While another server
+// (APIService) is away, and may keep something there, the namespace stays, and says so.
 #pragma once
 
 #include <functional>

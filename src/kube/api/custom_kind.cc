@@ -156,6 +156,8 @@ Result<std::vector<ResourcePtr>> rows_of_definition(const ObjectPtr& definition,
     if (is_stored) stored = row;
     if (is_served) served.emplace_back(all, row);
   }
+  // The objects of a definition that is being deleted can only be deleted through a version that is served.
+  if (served.empty() && stored != nullptr && definition->meta().deleting) served.emplace_back(all, stored);
   if (json::str(crd, {"spec", "conversion", "strategy"}) == "Webhook")
     all->webhook = json::find(crd, {"spec", "conversion", "webhook"});
   for (const auto& made : all->rows) {

@@ -199,8 +199,11 @@ s.must("PATCH", API + "/" + NAME, json.dumps({"spec": {"caBundle": None, "insecu
 wait("unless that is wanted", lambda: available()[0] == "True")
 s.namespace("other")
 s.must("POST", BASE + "/namespaces/other/flunders", json.loads(flunder))
+s.must("POST", "/api/v1/namespaces/other/secrets", {"metadata": {"name": "in-use", "finalizers": ["example.com/flunder"]}})
 s.must("DELETE", "/api/v1/namespaces/other")
-wait("what it keeps in a namespace goes with that", lambda: not sample.objects and s.admin("GET", "/api/v1/namespaces/other")[0] == 404)
+wait("what it keeps in a namespace goes with that, although a Secret waits for it", lambda: not sample.objects)
+s.must("PATCH", "/api/v1/namespaces/other/secrets/in-use", json.dumps({"metadata": {"finalizers": None}}), headers=MERGE)
+wait("and then the namespace goes", lambda: s.admin("GET", "/api/v1/namespaces/other")[0] == 404)
 
 # ---- outside of the cluster
 sample = SampleApi("127.0.0.1", tls_crt, tls_key, config["requestheader-client-ca-file"], json.loads(config["requestheader-allowed-names"]))
