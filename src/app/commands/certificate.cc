@@ -75,13 +75,21 @@ Status keep_copy_of(const std::string& tls) {
   return {};
 }
 
-Status rotate_on_server(const Options& options, const Layout& layout, const std::string& tls, auth::Rotation rotation) {
+// False: there is nothing to do.
+Result<bool> rotate_on_server(const Options& options, const Layout& layout, const std::string& tls,
+                              auth::Rotation rotation) {
   const std::string pending = tls + "/" + auth::kPendingFile, given = options.text("path");
   TRY(check_not_restoring(layout));
   if (os::exists(pending))
     return Error(Reason::kConflict, "a rotation is already pending: restart skerry first, or delete " + pending);
   const std::string plan = TRY(given.empty() ? auth::plan_rotation(tls, rotation) : auth::read_secret_file(given));
   TRY(auth::check_plan(tls, plan));
+  const std::string next_ca = auth::planned_server_ca(plan);
+  if (rotation == auth::Rotation::kFinish && !next_ca.empty())
+    return Error(Reason::kBadRequest,
+                 given + " begins a rotation. To finish one, use the file that `rotate-ca --finish` has written");
+  // Applied again, it would undo a later --finish.
+  if (next_ca == TRY(auth::read_secret_file(tls + "/server-ca.crt"))) return false;
   if (rotation == auth::Rotation::kAuthorities) TRY(keep_copy_of(tls));
   TRY(os::write_file_atomic(pending, plan, 0600));
   if (TRY(os::read_file(pending)) != plan) return internal_error(pending + " was not written correctly: delete it");
@@ -92,7 +100,7 @@ Status rotate_on_server(const Options& options, const Layout& layout, const std:
         "`skerry certificate rotate-ca --path FILE` there. Then, on one server at a time:\n",
         (os::cipher_for(pending) != nullptr ? "the output of `skerry secrets-encrypt print " + pending + "`" : pending)
             .c_str());
-  return {};
+  return true;
 }
 
 Status execute_certificate(const Options& options) {
@@ -105,12 +113,18 @@ Status execute_certificate(const Options& options) {
     return Error(Reason::kNotFound, "neither a server nor an agent has run in " + layout.data_dir +
                                         ". Run this as root, or set --data-dir");
   if (word == "check") return check_certificates(layout, tls);
-  if (word == "rotate")
-    TRY(server ? rotate_on_server(options, layout, tls, auth::Rotation::kLeaves)
-               : os::write_file_atomic(renewal_wish_file(layout), ""));
-  else if (!server) return Error(Reason::kConflict, "cannot rotate the CAs on an agent. Run this on a server");
-  else TRY(rotate_on_server(options, layout, tls, finish ? auth::Rotation::kFinish : auth::Rotation::kAuthorities));
-  std::puts("Restart skerry for it to take effect. Pods keep running.");
+  if (!server && word == "rotate-ca")
+    return Error(Reason::kConflict, "cannot rotate the CAs on an agent. Run this on a server");
+  using enum auth::Rotation;
+  bool is_pending = true;
+  if (!server) TRY(os::write_file_atomic(renewal_wish_file(layout), ""));
+  else
+    is_pending = TRY(rotate_on_server(options, layout, tls,
+                                      word == "rotate" ? kLeaves
+                                      : finish         ? kFinish
+                                                       : kAuthorities));
+  std::puts(is_pending ? "Restart skerry for it to take effect. Pods keep running."
+                       : "This server already has the CAs of that file, so nothing was changed.");
   return {};
 }
 

@@ -92,6 +92,28 @@ Result<std::string> plan_rotation(const std::string& dir, Rotation rotation) {
   return json::dump(plan);
 }
 
+Result<std::optional<std::string>> plan_catch_up(const std::string& dir,
+                                                 const std::function<std::string(const std::string&)>& other) {
+  const Json theirs = json::find(json::parse_json(other(kPastFile)).value_or(Json()), "server-ca");
+  if (theirs.is_null()) return {std::nullopt};
+  const std::string now = TRY(read_secret_file(dir + "/server-ca.crt"));
+  const Json past = TRY(read_past(dir));
+  const bool has_rotated = std::ranges::count(json::strings(json::find(theirs, "earlier")), now) > 0;
+  const bool has_finished =
+      other("server-ca.crt") == now && json::integer(theirs, "trusted") < json::integer(past, {"server-ca", "trusted"});
+  if (!has_rotated && !has_finished) return {std::nullopt};
+  Json plan = json::object_of("version", 1, "from", sha256_hex(now));
+  plan["files"][kPastFile] = other(kPastFile);
+  if (has_rotated)
+    for (const std::string name : kAuthorityNames)
+      for (const std::string& file : {name + ".key", name + ".crt"}) plan["files"][file] = other(file);
+  return {json::dump(plan)};
+}
+
+std::string planned_server_ca(const std::string& plan) {
+  return json::str(json::parse_json(plan).value_or(Json()), {"files", "server-ca.crt"});
+}
+
 Status check_plan(const std::string& dir, const std::string& text) {
   const Json plan = json::parse_json(text).value_or(Json());
   const std::string now = TRY(read_secret_file(dir + "/server-ca.crt"));

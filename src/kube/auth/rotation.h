@@ -9,6 +9,8 @@
 #pragma once
 
 #include <array>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +40,12 @@ enum class Rotation {
 };
 // What pending.json has to hold for that. Conflict if there is nothing to finish.
 Result<std::string> plan_rotation(const std::string& tls_dir, Rotation rotation);
+// The plan that leads to another server's CAs, if that one has rotated them or finished a rotation, and this one has
+// not. `other` returns that server's file of a name, or "".
+Result<std::optional<std::string>> plan_catch_up(const std::string& tls_dir,
+                                                 const std::function<std::string(const std::string&)>& other);
+// The certificate of the server CA that the plan installs; "" if it keeps the CAs.
+std::string planned_server_ca(const std::string& plan);
 // Conflict unless the plan is one for the authorities that are there, or that it leads to.
 Status check_plan(const std::string& tls_dir, const std::string& plan);
 // Nothing, if nothing is pending.

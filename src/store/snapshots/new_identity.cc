@@ -18,11 +18,11 @@ constexpr const char* kOfOldMachines[] = {"nodes/",
                                           "clustertrustbundles.certificates.k8s.io/skerry.io:spiffe:"};
 constexpr size_t kKeysAtOnce = 100;
 
-// A name that k3s has reserved, or a token of k3s with which nodes join.
-bool is_k3s_node_secret(const Json& secret) {
-  const std::string groups = base64_decode(json::str(secret, {"data", "auth-extra-groups"})).value_or("");
-  return json::str(secret, {"metadata", "name"}).ends_with(auth::k3s_password_secret("")) ||
-         groups.find(auth::kK3sNodeTokenGroup) != groups.npos;
+// Of a Secret in kube-system.
+bool is_credential_of_old_cluster(const std::string& type, const std::string& name) {
+  return type == auth::kLimitedTokenType || type == "bootstrap.kubernetes.io/token" ||
+         name.ends_with(auth::claim_secret("")) || name.ends_with(auth::k3s_password_secret("")) ||
+         name == kSiteKeySecret || name == "skerry-hub-identity" || name == api::pod_certificates::kSpiffeSecret;
 }
 
 }  // namespace
@@ -56,9 +56,7 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
     const std::string type = json::str(secret, "type");
     if (type == "kubernetes.io/service-account-token") secret.erase("data");
     const std::string name = json::str(secret, {"metadata", "name"});
-    if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
-        (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret ||
-         name == "skerry-hub-identity" || name == api::pod_certificates::kSpiffeSecret || is_k3s_node_secret(secret)))
+    if (json::str(secret, {"metadata", "namespace"}) == "kube-system" && is_credential_of_old_cluster(type, name))
       secret = nullptr;
   }));
   // Otherwise a copy would write to the site's scheduled backups, and prune them.

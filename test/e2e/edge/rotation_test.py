@@ -41,7 +41,11 @@ lan.until("the node that runs has followed", lambda: kept(awake)["serverCA"].cou
 
 for words in (["rotate-ca"], ["rotate-ca", "--finish"]):
     rotate(server, *words)
+    shutil.copy(tls + "pending.json", server.dir + "/" + words[-1])
     restart(server)
+USED = ("certificate", "rotate-ca", "--path", server.dir + "/rotate-ca")
+check("begins a rotation" in server.skerry(*USED, "--finish").stderr, "the file that began a rotation does not finish it")
+check("nothing was changed" in server.skerry(*USED).stdout and not os.path.exists(tls + "pending.json"), "nor does it undo the finish")
 check(server.call("GET", NODES, cert=first_admin)[0] == 401, "once it is finished, certificates of earlier authorities count no longer")
 check(believed_by(first + "server-ca.crt"), "but who knows only the first authority still believes the server")
 check(awake.name in server.kubectl("get", "nodes", "--server", server.url), "the kubeconfig is a new one")

@@ -87,6 +87,10 @@ s3.ahead = 0
 code, _, node_certificate = a.join("old-node")
 a.must("POST", NODES, {"metadata": {"name": "old-node"}})
 a.must("POST", SYSTEM + "/configmaps", {"metadata": {"name": "site-status"}, "data": {"site": "north"}})
+a.must("POST", SYSTEM + "/secrets", {"metadata": {"name": "bootstrap-token-abcdef"}, "type": "bootstrap.kubernetes.io/token", "stringData": {
+    "token-id": "abcdef", "token-secret": "0123456789abcdef", "usage-bootstrap-authentication": "true"}})
+BOOTSTRAP = {"token": "abcdef.0123456789abcdef"}
+check(a.call("GET", MAPS, **BOOTSTRAP)[0] == 403, "a bootstrap token authenticates")
 limited, account = a.skerry("token", "create").stdout.split()[0], a.account_token(role="view")
 for i in range(8):
     a.must("POST", MAPS, {"metadata": {"name": "noise-%d" % i}, "binaryData": {"x": base64.b64encode(os.urandom(700_000)).decode()}})
@@ -182,7 +186,7 @@ check(count(c) == "late" and c.must("GET", SECRETS + "/pin")["data"]["pin"] == "
 check(c.must("GET", SYSTEM)["metadata"]["uid"] != cluster and c.must("GET", NODES)["items"] == [], "it is another cluster, without nodes")
 check(c.admin("GET", SYSTEM + "/configmaps/site-status")[0] == 404, "nor is it the site whose scheduled backups it would prune")
 old_admin = (a.data + "/server/tls/client-admin.crt", a.data + "/server/tls/client-admin.key")
-check([c.call("GET", MAPS + "/count", **who)[0] for who in ({"cert": old_admin}, {"cert": node_certificate}, {"token": account})] == [401] * 3,
+check([c.call("GET", MAPS + "/count", **who)[0] for who in ({"cert": old_admin}, {"cert": node_certificate}, {"token": account}, BOOTSTRAP)] == [401] * 4,
       "no old certificate or token gets in")
 joins = [c.call("POST", "/v1-skerry/join", {"nodeName": "old-node", "nodePassword": secrets.token_hex(16)}, token=t)[0] for t in (token, limited, c.join_token())]
 check(joins == [401, 401, 200], "only its own token lets a machine join: %s" % joins)
