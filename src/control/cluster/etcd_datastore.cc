@@ -1,5 +1,7 @@
 #include "control/cluster/etcd_datastore.h"
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <optional>
 
@@ -9,12 +11,14 @@
 #include "control/cluster/shared_files.h"
 #include "control/cluster/versions.h"
 #include "kube/auth/certificates.h"
+#include "kube/auth/rotation.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/base/url.h"
 #include "lib/os/files.h"
+#include "lib/os/if_present.h"
 #include "lib/os/set_aside.h"
 #include "lib/os/signals.h"
 #include "lib/os/user_file.h"
@@ -137,26 +141,59 @@ struct KeysChange {
   std::string own, in_etcd;
 };
 
-// Nothing unless the cluster's encryption keys differ from this server's.
-Result<std::optional<KeysChange>> changed_encryption_keys(const std::string& record, const ClusterOptions& options,
-                                                          const Layout& layout) {
-  std::optional<KeysChange> change;
+// Two clusters can have the same token. No rotation changes both of these files.
+bool is_of_other_cluster(const Json& shared, const Layout& layout) {
+  return std::ranges::all_of(std::array{"tls/service.key", "tls/server-ca.crt"}, [&](const char* name) {
+    const auto own = auth::read_secret_file(layout.server_dir() + "/" + name);
+    return own && *own != json::str(shared, {"files", name});
+  });
+}
+
+// The files that the last server has shared. Null if they equal this server's, or are not those of its cluster.
+Result<Json> other_files_in(const std::string& record, const ClusterOptions& options, const Layout& layout) {
   if (record.empty() || record.starts_with(auth::sha256_hex(json::dump(own_keys(options, layout).value_or(Json())))))
-    return change;
-  const std::string secret(trim(TRY(read_replaceable_secret(server_token_file(layout)))));
-  const std::string text = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
+    return Json();
+  const std::string stored(trim(TRY(read_replaceable_secret(server_token_file(layout)))));
+  // Another server may have been started with a new token first.
+  for (const std::string& secret : {stored, given_secret_of(options.token)})
+    if (const auto shared = open_keys_record(record, secret); shared && !is_of_other_cluster(*shared, layout))
+      return json::find(*shared, "files");
+  return Json();
+}
+
+// Nothing unless the cluster's encryption keys differ from this server's.
+Result<std::optional<KeysChange>> changed_encryption_keys(const Json& files, const Layout& layout) {
+  std::optional<KeysChange> change;
+  const std::string text = json::str(files, kSecretsKeysName);
+  if (text.empty()) return change;
   const std::string own = TRY(read_replaceable_secret(encryption_file(layout)));
-  if (!text.empty() && text != own) change = KeysChange{.own = own, .in_etcd = text};
+  if (text != own) change = KeysChange{.own = own, .in_etcd = text};
   return change;
 }
 
-Status load_keys_from_record(const std::string& record, const ClusterOptions& options, const Layout& layout) {
-  const std::optional<KeysChange> change = TRY(changed_encryption_keys(record, options, layout));
+// The start carries it out, like a rotation that was prepared on this server.
+Status prepare_missed_rotation(const Json& files, const Layout& layout) {
+  const std::string tls = layout.server_dir() + "/tls", pending = tls + "/" + auth::kPendingFile;
+  if (files.is_null() || TRY(os::is_present(pending))) return {};
+  const auto plan = auth::plan_catch_up(tls, [&](const std::string& name) { return json::str(files, "tls/" + name); });
+  if (!plan || !*plan) return {};  // A start reports damaged CA files, and a restore replaces them.
+  LOG_INFO("server", "this server has missed a rotation of the CAs; loading it from etcd");
+  return os::write_file_atomic(pending, **plan, 0600);
+}
+
+Status load_encryption_keys(const Json& files, const Layout& layout) {
+  const std::optional<KeysChange> change = TRY(changed_encryption_keys(files, layout));
   if (!change) return {};
   LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
   const std::string file = encryption_file(layout);
   if (!change->own.empty()) TRY(os::write_file_atomic(file + "-old", change->own, 0600));
   return os::write_file_atomic(file, change->in_etcd, 0600);
+}
+
+Status load_keys_from_record(const std::string& record, const ClusterOptions& options, const Layout& layout) {
+  const Json files = TRY(other_files_in(record, options, layout));
+  TRY(load_encryption_keys(files, layout));
+  return prepare_missed_rotation(files, layout);
 }
 
 }  // namespace
@@ -273,7 +310,8 @@ Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const
     return Error(Reason::kConflict, "the store in etcd is closed: " + closed);
   TRY(keys->save(to, files));
   const std::string record = TRY(keys_record(*keys));
-  if (!TRY(changed_encryption_keys(record, options, layout))) return {};
+  const Json shared = TRY(other_files_in(record, options, layout));
+  if (!TRY(changed_encryption_keys(shared, layout))) return {};
   return Error(Reason::kConflict,
                "the cluster's encryption keys have changed, so this server's cannot decrypt a snapshot. Start this "
                "server, which loads the new keys, and try again");

@@ -14,9 +14,11 @@
 #include "control/cluster/sealed_files.h"
 #include "control/cluster/secrets_encryption.h"
 #include "control/cluster/server_tokens.h"
+#include "control/cluster/shared_files.h"
 #include "control/cluster/snapshots.h"
 #include "embedded/version.h"
 #include "kube/auth/pki.h"
+#include "kube/auth/rotation.h"
 #include "kube/auth/tokens.h"
 #include "lib/archive/stream.h"
 #include "lib/base/log.h"
@@ -42,6 +44,34 @@ std::string request_of(const Snapshots::Wish& wish) {
   const std::string name = wish.name.find('/') == std::string::npos ? wish.name : absolute_folder(wish.name);
   return url_encode(name) + " " + std::to_string(wish.revision) + (wish.new_identity ? " new-identity" : "") +
          (wish.for_reset ? " cluster-reset" : "");
+}
+
+// A restore erases the keys in etcd, and this server may have missed a rotation.
+Status catch_up_with_etcd(const ClusterOptions& options, const Layout& layout) {
+  // It may fail because of damaged CA files, which the restore replaces.
+  const auto rotate_cas = [&] {
+    if (const Status done = auth::carry_out_pending(layout.server_dir() + "/tls"); !done)
+      LOG_WARN("snapshot", "cannot carry out the pending rotation: " << done.error().message);
+  };
+  TRY(check_etcd_can_be_loaded(options, layout));
+  const auto etcd = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
+  rotate_cas();
+  TRY(load_keys_from_etcd(*etcd, options, layout));
+  rotate_cas();
+  return {};
+}
+
+void warn_about_later_snapshots(const backup::SnapshotFiles& known, const backup::SnapshotFile& chosen) {
+  const backup::SnapshotFile* last = &chosen;
+  for (const backup::SnapshotFile& file : known) {
+    if (!file.in_bucket && file.cluster.empty() && file.taken > chosen.taken)
+      LOG_WARN("snapshot", file.name << " is newer than " << chosen.name << ", but its cluster ID cannot be read");
+    if (file.cluster == chosen.cluster && file.revision < chosen.revision && file.taken > last->taken) last = &file;
+  }
+  if (last == &chosen) return;
+  LOG_WARN("snapshot", last->name << " has a later time than " << chosen.name
+                                  << ", but a lower revision. If an older datastore was put back in between, restore "
+                                     "that snapshot instead");
 }
 
 }  // namespace
@@ -81,18 +111,7 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
     chosen = choose();
   }
   if (!chosen) return chosen.error();
-  for (const backup::SnapshotFile& file : known)
-    if (wish.name == "latest" && !file.in_bucket && file.cluster.empty() && file.taken > chosen->taken)
-      LOG_WARN("snapshot", file.name << " is newer than " << chosen->name << ", but its cluster ID cannot be read");
-  const backup::SnapshotFile* last = &*chosen;
-  for (const backup::SnapshotFile& file : known)
-    if (file.cluster == last->cluster && file.revision < chosen->revision && file.taken > last->taken) last = &file;
-  if (wish.name == "latest" && last != &*chosen)
-    LOG_WARN(
-        "snapshot",
-        last->name
-            << " has a later time than " << chosen->name
-            << ", but a lower revision. If an older datastore was put back in between, restore that snapshot instead");
+  if (wish.name == "latest") warn_about_later_snapshots(known, *chosen);
   const auto source = chosen->in_bucket ? remote->get(backup::name_in_bucket(*chosen))
                                         : archive::open_source(folder_.path_of(chosen->name));
   if (const Status copied = source ? archive::save_to_file(*source, to) : source.error(); !copied)
@@ -178,6 +197,7 @@ Result<RestoreJournal> Snapshots::prepare_and_commit(const Wish& wish, bool repl
     TRY(os::make_dirs(work.server_dir(), 0700));
     attached = TRY(renew_identity(work, draft, TRY(decrypt_attached(options_, layout_, std::move(attached)))));
   }
+  if (journal.into_etcd && has_cluster_keys(layout_)) TRY(catch_up_with_etcd(options_, layout_));
   RestoredKeys keys = TRY(choose_restored_keys(options_, layout_, draft, attached, replace_keys));
   journal.replaces_keys = keys.replaces_all;
   if (wish.for_reset) keys.files.push_back({kResetNote, 0600, wish.name});
@@ -189,6 +209,7 @@ Result<RestoreJournal> Snapshots::prepare_and_commit(const Wish& wish, bool repl
     TRY(store::prepare_restore(draft, state_file(layout_), journal.revision));
     journal.revision = TRY(store::last_revision_given(draft));
   }
+  if (wish.before_commit) TRY(wish.before_commit());
   TRY(commit_restore(layout_, keys.files, journal));
   return journal;
 }
@@ -218,7 +239,8 @@ Result<std::string> Snapshots::restore(const Wish& wish) const {
   return journal->snapshot;
 }
 
-Status restore_for_reset(const ClusterOptions& options, const Layout& layout) {
+Status restore_for_reset(const ClusterOptions& options, const Layout& layout,
+                         const std::function<Status()>& before_commit) {
   const std::string wanted = options.cluster_reset_restore_path, note = layout.server_dir() + "/" + kResetNote;
   if (wanted.empty()) {
     // The node runs its pods even if this fails; the control plane tries again and reports why.
@@ -228,7 +250,8 @@ Status restore_for_reset(const ClusterOptions& options, const Layout& layout) {
   if (check_not_restoring(layout) && os::read_file(note, 8192).value_or("") == wanted)
     return Error(Reason::kBadRequest, wanted + " has been restored already: start without cluster-reset and its path");
   const SystemClock clock;
-  const std::string name = TRY(Snapshots(options, layout, clock).restore({.name = wanted, .for_reset = true}));
+  const std::string name = TRY(
+      Snapshots(options, layout, clock).restore({.name = wanted, .for_reset = true, .before_commit = before_commit}));
   LOG_INFO("server", "restored " << name << ". Start again without cluster-reset; other servers must join again");
   return {};
 }

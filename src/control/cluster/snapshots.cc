@@ -70,11 +70,13 @@ Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
     const bool in_etcd = store_kind(options_, layout_) == StoreKind::kEtcd;
     if (!in_etcd && !os::exists(state_file(layout_)))
       return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
+    const std::string keys = TRY(read_replaceable_secret(encryption_file(layout_)));
     Files files = TRY(files_of_cluster(UnreadableKeys::kFail));
     const auto write = [&]() -> Status {
-      if (in_etcd) return save_from_etcd(options_, layout_, to, files);
-      (void)TRY(store::save_snapshot(state_file(layout_), to, files));
-      return {};
+      if (in_etcd) TRY(save_from_etcd(options_, layout_, to, files));
+      else (void)TRY(store::save_snapshot(state_file(layout_), to, files));
+      if (TRY(read_replaceable_secret(encryption_file(layout_))) == keys) return {};
+      return Error(Reason::kConflict, "the encryption keys changed during the snapshot, so it may lack one. Try again");
     };
     TRY(write());
     if (!attached_text(files, backup::kIdentityFile).empty()) return {};

@@ -34,7 +34,8 @@ class Snapshots {
     std::string name{};    // a path, or as backup::choose_snapshot() takes it
     int64_t revision = 0;  // 0: its last
     bool new_identity = false;
-    bool for_reset = false;  // also records that cluster-reset-restore-path was carried out
+    bool for_reset = false;                   // also records that cluster-reset-restore-path was carried out
+    std::function<Status()> before_commit{};  // It is called once nothing else can refuse the restore.
   };
   // Which one it was. The server must not run. Brings certificates and token along where this machine has none of that
   // cluster. Atomic (restore_journal.h): the same wish finishes a restore that was interrupted.
@@ -66,6 +67,7 @@ class Snapshots {
 
 // k3s' `--cluster-reset --cluster-reset-restore-path`: restores once, however often a service is started with it.
 // Without these settings, finishes a restore that was interrupted.
-Status restore_for_reset(const ClusterOptions& options, const Layout& layout);
+Status restore_for_reset(const ClusterOptions& options, const Layout& layout,
+                         const std::function<Status()>& before_commit = {});
 
 }  // namespace skerry::app
