@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "app/config/foreign_data.h"
+
 namespace skerry::app {
 
 bool is_replaced_by_data_dir(const Options& options, const std::string& system_directory) {
@@ -26,6 +28,7 @@ Layout layout_of(const Options& options) {
 
 Result<Layout> make_layout(const Options& options) {
   Layout layout = layout_of(options);
+  TRY(check_no_foreign_data(layout.data_dir));
   TRY(create_directories(layout));
   return layout;
 }

@@ -6,7 +6,6 @@
 #include <iostream>
 
 #include "app/commands/exit_error.h"
-#include "app/config/foreign_data.h"
 #include "app/config/layout_settings.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/tls_settings.h"
@@ -168,7 +167,6 @@ Status enroll_machine(const Invocation& invocation, const Options& own, bool has
   const auto settings = TRY(applicant_settings(own));
   TRY(use_proxy_settings(own));
   TRY(use_tls_settings(own));
-  TRY(check_no_foreign_data(own.text("data-dir")));
   const Layout layout = TRY(make_layout(own));
   TRY(lock_data_dir(layout));
   for (const char* file : {"/server/tls", "/server/state.db", "/agent/identity.json", "/agent/mirror.db"})

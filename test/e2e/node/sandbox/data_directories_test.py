@@ -128,6 +128,7 @@ for number, (file, found) in enumerate((("containers/shop/orders", "directory co
     flags = ["--data-dir", data, "--run-dir", TOP + "/run", "--log-dir", TOP + "/log", "--config", "/dev/null", "--write-kubeconfig", TOP + "/kubeconfig"]
     start = sh(SKERRY, "server", "--disable-agent", *flags, check=False, timeout=60)
     check(start.returncode != 0 and found in start.stderr, "another program's directory is refused: " + start.stderr.strip())
+    check(found in sh(SKERRY, "snapshot", "restore", "latest", *flags, check=False).stderr, "also for a restore")
     sh(SKERRY, "killall", *flags)
     check(found in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "and killall and uninstall leave it alone")
 sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
