@@ -8,6 +8,7 @@
 #include "app/config/module_settings.h"
 #include "app/config/snapshot_settings.h"
 #include "app/node/sealing.h"
+#include "app/node/upgrading.h"
 #include "control/cluster/snapshots.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -114,7 +115,8 @@ Status restore_by_command(const Snapshots& snapshots, const Options& options, co
   const Layout layout = TRY(make_layout(options));  // a machine that never ran a server
   TRY(lock_data_dir(layout));
   TRY(check_restore_is_sealed(options));
-  const Snapshots::Wish wish{wanted, options.number("revision"), options.flag("new-identity")};
+  Snapshots::Wish wish{wanted, options.number("revision"), options.flag("new-identity")};
+  wish.before_commit = TRY(prepare_upgrade_for_restore(options, layout));
   const std::string name = TRY(snapshots.restore(wish));
   std::cout << "restored " << name << (wish.revision ? " as of revision " + std::to_string(wish.revision) : "")
             << "; what it replaces stays in " << layout.server_dir() << ", named *-old. Start the server again\n";

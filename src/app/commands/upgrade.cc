@@ -112,7 +112,8 @@ Status upgrade_machine(const Options& options) {
     return Error(Reason::kConflict, "this machine is trying new settings from its hub, for at most upgrade-timeout");
   if (!TRY(bring_wanted(options, machine, word)))
     return print_line("this is Skerry " + bare_version(machine.build) + " already"), Status();
-  const auto staged = upgrade::stage(machine, "");
+  // Without the ID of a plan's last order, the plan would repeat that order and undo a rollback.
+  const auto staged = upgrade::stage(machine, last ? last->id : "", machine.look(machine.running()));
   if (!staged) {
     (void)os::remove_file(upgrade::next_of(machine.executable, machine.instance));
     return staged.error();

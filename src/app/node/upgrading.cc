@@ -128,6 +128,13 @@ upgrade::OsHost host_to_update(const Options& options, const Layout& layout) {
   return host;
 }
 
+Result<std::function<Status()>> prepare_upgrade_for_restore(const Options& options, const Layout& layout) {
+  const upgrade::Machine machine = machine_to_upgrade(options, layout);
+  TRY(upgrade::finish_begun_rollback(machine));
+  return std::function<Status()>(
+      [machine] { return upgrade::give_up(machine, "it was ended for the restore of a snapshot"); });
+}
+
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&)) {
   const Layout layout = layout_of(options);
   const std::string executable = os::own_executable();

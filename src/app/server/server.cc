@@ -298,6 +298,8 @@ bool ServerProcess::agree() {
   return all;
 }
 
+bool only_restores(const Options& options) { return !options.text("cluster-reset-restore-path").empty(); }
+
 Result<Ending> serve_server(const Options& options) {
   os::protect_process();
   // An ordinary user's commands find the server through /proc, and that user can read its keys anyway.
@@ -315,8 +317,10 @@ Result<Ending> serve_server(const Options& options) {
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);
-  TRY(restore_for_reset(cluster_options(options), layout));
-  if (!options.text("cluster-reset-restore-path").empty()) return Ending::kStopped;
+  std::function<Status()> end_upgrade;
+  if (only_restores(options)) end_upgrade = TRY(prepare_upgrade_for_restore(options, layout));
+  TRY(restore_for_reset(cluster_options(options), layout, end_upgrade));
+  if (only_restores(options)) return Ending::kStopped;
   TRY(settle_ranges(options, layout));
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);
   SystemClock clock;
@@ -348,16 +352,22 @@ Result<Ending> serve_or_retire_server(const Options& options) {
   return ending;
 }
 
+Status serve_or_restore(const Options& options) {
+  if (!only_restores(options)) return serve_with_upgrades(options, serve_or_retire_server);
+  retry_sealing(options);
+  TRY(serve_server(options));
+  return {};
+}
+
 }  // namespace
 
 int run_as_server(std::string name, std::vector<Option> table, const Args& args) {
-  return run_command(
-      {.name = std::move(name),
-       .table = std::move(table),
-       .lists_flags = true,
-       .check = check_settings,
-       .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire_server); }},
-      args);
+  return run_command({.name = std::move(name),
+                      .table = std::move(table),
+                      .lists_flags = true,
+                      .check = check_settings,
+                      .run = serve_or_restore},
+                     args);
 }
 
 int run_server(const Args& args) {

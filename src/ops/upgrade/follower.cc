@@ -71,7 +71,10 @@ Status Follower::obey(const Order& order, const Json& node) {
     // What the mirror has may be of a window that closed while the machine was off.
     if (order_in(TRY(uplink_.get(api::kNodes, "", node_))->json()) != order) return {};
     TRY(check_no_turn(uplink_, clock_.now(), settings_turn_of));
-    if (const auto staged = stage(machine_, order.id); !staged) done = staged.error();
+    // Compared with a machine that is down, any version would pass its trial.
+    const Health before = machine_.look(machine_.running());
+    if (!before.down.empty()) done = Error(Reason::kServiceUnavailable, "waiting for Skerry: " + before.down);
+    else if (const auto staged = stage(machine_, order.id, before); !staged) done = staged.error();
   }
   if (done) {
     lock.reset();

@@ -21,7 +21,7 @@ Order order_in(const Json& node, const char* annotation) {
   const auto words = split(text, ' ');
   if (words.size() != 3 || !is_plain_name(words[0]) || !is_plain_name(words[1])) return {};
   const bool reboot = words[2] == "reboot";
-  return {std::string(words[0]), std::string(words[1]), words[2] == "go" || reboot, reboot};
+  return {std::string(words[0]), std::string(words[1]), words[2] == "go" || reboot, reboot, words[2] == "hold"};
 }
 
 Report report_in(const Json& node, const char* annotation) {
@@ -33,7 +33,7 @@ Report report_in(const Json& node, const char* annotation) {
 }
 
 Json patch_for(const Order& order, const char* annotation) {
-  const char* step = order.reboot ? " reboot" : order.go ? " go" : " fetch";
+  const char* step = order.reboot ? " reboot" : order.go ? " go" : order.hold ? " hold" : " fetch";
   return annotating(annotation, order.version.empty() ? Json() : Json(order.version + " " + order.id + step));
 }
 

@@ -14,12 +14,13 @@ inline constexpr const char* kReportAnnotation = "skerry.io/upgrade-state";
 inline constexpr const char* kOsOrderAnnotation = "skerry.io/os-update";
 inline constexpr const char* kOsReportAnnotation = "skerry.io/os-update-state";
 
-// "v0.2.0 ID fetch", "v0.2.0 ID go", and for the operating system then "v0.2.0 ID reboot".
+// "v0.2.0 ID fetch", "v0.2.0 ID go", "v0.2.0 ID hold", and for the operating system then "v0.2.0 ID reboot".
 struct Order {
   std::string version{};  // empty: none
   std::string id{};       // a node tries each once
   bool go = false;        // else it only fetches
   bool reboot = false;    // implies `go`
+  bool hold = false;      // It went away in its turn. It keeps the turn, but must not begin when it returns.
   bool operator==(const Order&) const = default;
 };
 

@@ -23,12 +23,18 @@ std::string how_it_is(const PlannedNode& node) {
   return node.name + ": " + node.report.state + (node.report.message.empty() ? "" : ": " + node.report.message);
 }
 
+bool has_not_begun(const PlannedNode& node) {
+  if (node.version == bare_version(node.order.version)) return false;  // Its report may be late.
+  return node.report.id != node.order.id || says(node, kFetched) || says(node, kFetching);
+}
+
 }  // namespace
 
 // Whichever plan gave the order: the node shows the new version long before it has decided to keep it.
 bool is_changing(const PlannedNode& node) {
   const auto ended = [&](Phase phase) { return says(node, name_of(phase)); };
-  return node.order.go && !ended(Phase::kDone) && !ended(Phase::kReturned) && !ended(Phase::kFailed);
+  const bool has_turn = node.order.go || (node.order.hold && !(node.ready && has_not_begun(node)));
+  return has_turn && !ended(Phase::kDone) && !ended(Phase::kReturned) && !ended(Phase::kFailed);
 }
 
 PlannedNode planned_node(const Json& node) {
@@ -65,6 +71,11 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
     if (counts && is_changing(node)) changing = &node, steps.is_changing = true;
     else if (counts && node.version != version) left.push_back(&node);
     else steps.upgraded += counts, give(node, {});
+    // Its window may be closed when it returns, so its turn is then decided anew.
+    if (counts && is_changing(node) && !node.ready && has_not_begun(node))
+      give(node, {.version = node.order.version, .id = node.order.id, .hold = true});
+    else if (counts && !is_changing(node) && node.order.hold && has_not_begun(node))
+      give(node, {goal.version, goal.id, false});
   }
 
   const auto end = [&](const char* state, std::string message) {
@@ -75,6 +86,9 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes, std::vector<d
   for (const PlannedNode* node : left) {
     if (node->order.id == goal.id && (says(*node, name_of(Phase::kReturned)) || says(*node, name_of(Phase::kFailed))))
       return end("Stopped", how_it_is(*node) + ". Raise spec.attempt to try again");
+    if (node->order.id == goal.id && node->ready && says(*node, name_of(Phase::kDone)))
+      return end("Stopped",
+                 node->name + " was changed to " + node->version + " by hand. Raise spec.attempt to try again");
     if (node->server && are_too_far_apart(node->version, version))
       return end("Stopped", node->name + " has " + node->version + ": upgrade one minor version at a time");
   }

@@ -28,7 +28,7 @@ inline bool is_over(Phase phase) { return phase >= Phase::kDone; }
 
 struct Record {
   Phase phase = Phase::kStaged;
-  std::string id{};    // of the order of a plan; empty: a person's
+  std::string id{};    // of the last order of a plan, which a person's upgrade keeps
   std::string from{};  // the build that was there, "0.1.0 <commit>"
   std::string to{};    // a version
   std::string executable{}, next{};

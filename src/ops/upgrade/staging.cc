@@ -35,7 +35,7 @@ Status bring(const Machine& machine, Releases& releases, const std::string& vers
   return Error(Reason::kInvalid, "the release " + version + ": " + (found ? "it is " + *found : found.error().message));
 }
 
-Result<Record> stage(const Machine& machine, const std::string& id) {
+Result<Record> stage(const Machine& machine, const std::string& id, Health before) {
   Record record{.id = id,
                 .from = machine.build,
                 .executable = machine.executable,
@@ -46,7 +46,7 @@ Result<Record> stage(const Machine& machine, const std::string& id) {
     return Error(Reason::kBadRequest, "upgrade-timeout has to be longer than upgrade-soak");
   record.to = TRY(version_of(record.next));
   TRY(check_step(bare_version(machine.build), record.to));
-  record.before = machine.look(machine.running());
+  record.before = std::move(before);
   TRY(write_record(machine.dir, record));
   return record;
 }

@@ -18,8 +18,8 @@ Status check_step(const std::string& from, const std::string& to);
 
 // Puts that version beside the installed one: the one before, if it is that, else from `releases`.
 Status bring(const Machine& machine, Releases& releases, const std::string& version);
-// Notes how the machine is, and that what lies beside is to be tried. A SIGHUP to the process that serves then begins
-// it.
-Result<Record> stage(const Machine& machine, const std::string& id);
+// Notes how the machine was `before`, and that what lies beside is to be tried. A SIGHUP to the process that serves
+// then begins it.
+Result<Record> stage(const Machine& machine, const std::string& id, Health before);
 
 }  // namespace skerry::upgrade

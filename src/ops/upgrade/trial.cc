@@ -56,6 +56,13 @@ class Trial {
     return stopped_ ? Sequel::kStop : record_.phase == Phase::kDone ? Sequel::kRestart : Sequel::kServe;
   }
 
+  Status give_up(const std::string& why) {
+    record_.message = why + (os::exists(saved()) ? "; the data from before the upgrade is in " + saved() : "");
+    TRY(note(record_.phase == Phase::kStaged ? Phase::kFailed : Phase::kReturned));
+    LOG_WARN("upgrade", "not upgraded to " << record_.to << ": " << record_.message);
+    return os::remove_file(record_.next);
+  }
+
  private:
   std::string saved() const { return machine_.dir + "/saved"; }
 
@@ -78,8 +85,12 @@ class Trial {
   void save() {
     Status done = os::remove_tree(saved());
     if (done) done = machine_.save_data(saved());
-    if (done) record_.phase = Phase::kTrying;
-    else finish(Phase::kFailed, "the data could not be saved: " + done.error().message);
+    if (done) {
+      record_.phase = Phase::kTrying;
+      return;
+    }
+    (void)os::remove_tree(saved());  // It may have filled the disk, and without a record a plan would try again.
+    finish(Phase::kFailed, "the data could not be saved: " + done.error().message);
   }
 
   void try_next() {
@@ -227,6 +238,21 @@ Result<Sequel> carry_on(const Machine& machine, const std::vector<std::string>& 
     os::end_process(other, kTimeToStop);  // its judge was killed
   }
   return Trial(machine, argv, std::move(*record)).run();
+}
+
+Status finish_begun_rollback(const Machine& machine) {
+  auto record = TRY(read_record_at_start(machine.dir));
+  if (!record || record->phase != Phase::kRestoring) return {};
+  const os::Fd lock = TRY(lock_upgrades(machine.dir));
+  TRY(Trial(machine, {}, std::move(*record)).run());
+  return {};
+}
+
+Status give_up(const Machine& machine, const std::string& why) {
+  auto record = TRY(read_record_at_start(machine.dir));
+  if (!record || is_over(record->phase) || record->phase == Phase::kKeeping) return {};
+  const os::Fd lock = TRY(lock_upgrades(machine.dir));
+  return Trial(machine, {}, std::move(*record)).give_up(why);
 }
 
 }  // namespace skerry::upgrade

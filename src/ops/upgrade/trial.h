@@ -23,4 +23,10 @@ enum class Sequel {
 // also where saved data are only partly back: nothing may serve with them, and the next start continues.
 Result<Sequel> carry_on(const Machine& machine, const std::vector<std::string>& argv);
 
+// For a caller that has locked the data directory, and replaces the data.
+// The files are a mixture while a rollback of the data is unfinished.
+Status finish_begun_rollback(const Machine& machine);
+// Ends an upgrade that has not passed its trial, so that no later start rolls the data back.
+Status give_up(const Machine& machine, const std::string& why);
+
 }  // namespace skerry::upgrade

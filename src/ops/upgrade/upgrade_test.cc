@@ -48,6 +48,7 @@ TEST_CASE("names and sums of a release") {
 
 TEST_CASE("whose turn it is") {
   const Order fetch{"v0.8.0", "id", false}, go{"v0.8.0", "id", true};
+  const Order hold{.version = "v0.8.0", .id = "id", .hold = true};
   const auto node = [](std::string name, const Order& order = {}, std::string state = "",
                        std::string version = "0.7.0") {
     return PlannedNode{name, true, name[0] == 's', true, version, order, {state.empty() ? "" : "id", state, ""}};
@@ -79,8 +80,15 @@ TEST_CASE("whose turn it is") {
       {"one that is away is passed over", {away(a), b, done}, "Progressing", {{"b", go}}},
       {"and waited for", {away(a), done}, "Waiting"},
       {"silent in its turn", {away(node("a", go, "Trying")), b, done}, "Progressing"},
+      {"away before it has begun", {away(node("a", go, "Fetched")), b, done}, "Progressing", {{"a", hold}}},
+      {"it may have begun, so the others wait", {away(node("a", hold, "Fetched")), b, done}, "Progressing"},
+      {"and it has", {node("a", hold, "Trying"), b, done}, "Progressing"},
+      {"which its version shows first", {node("a", hold, "Fetched", "0.8.0"), b, done}, "Progressing"},
+      {"or it is back in the window", {node("a", hold, "Fetched"), b, done}, "Progressing", {{"a", go}}},
+      {"or after it", {node("a", hold, "Fetched"), b, done}, "Waiting", {{"a", fetch}}, "no window is open"},
       {"a server is away", {a, away(done)}, "Waiting"},
       {"one went back", {node("a", go, "Returned"), b, done}, "Stopped"},
+      {"or was taken back by hand", {node("a", fetch, "Done"), b, done}, "Stopped"},
       {"and is left out", {left_out(node("a", go, "Returned")), b, done}, "Progressing", {{"a", {}}, {"b", go}}},
       {"too far", {node("s", {}, "", "0.6.0")}, "Stopped"},
       {"all", {done}, "Complete"},
@@ -105,6 +113,7 @@ TEST_CASE("whose turn it is") {
 
 TEST_CASE("annotations are read as they were written") {
   CHECK(order_in(patch_for(Order{"v0.8.0", "id", true})) == Order{"v0.8.0", "id", true});
+  CHECK(order_in(patch_for(Order{.version = "v0.8.0", .id = "id", .hold = true})).hold);
   CHECK(order_in(patch_for(Order{"../x", "id", true})) == Order{});
   for (const Report& report : {Report{"id", "Done", ""}, Report{"id", "Returned", "it ended with exit code 1"}})
     CHECK(report_in(patch_for(report)) == report);
