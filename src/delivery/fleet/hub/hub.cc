@@ -496,9 +496,12 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
   // Without its labels and settings, it would get what is not meant for it.
   if (declared_.newest && declared_.newest->site(site.name) && !declared_.complete->site(site.name)) return true;
   const auto index = roster_.index_or_queue(site, state.complete_revision);
-  // A site that registers again may run a later commit, which a restored hub has forgotten. It then refuses this one.
-  const WallTime at = site.taken.empty() ? context_.clock.now() : state.completed;
-  if (index) roster_.set_offer(site, {.content = index->digest(), .revision = state.complete_revision, .at = at});
+  // A site that registers again may run a later commit, which a restored hub has forgotten.
+  if (index)
+    roster_.set_offer(site, {.content = index->digest(),
+                             .revision = state.complete_revision,
+                             .at = context_.clock.now(),
+                             .backdated = site.taken.empty() ? std::nullopt : std::optional(state.completed)});
   return !needs_rendering(index);
 }
 

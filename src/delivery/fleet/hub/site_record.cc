@@ -195,7 +195,7 @@ Order SiteRecord::order(const RolloutPolicy& policy) const {
   const bool returns = offer.is_rollback();
   Order order{.tree = offer.content,
               .revision = offer.revision,
-              .made = unix_seconds(offer.at),
+              .made = unix_seconds(offer.made()),
               .returns = returns,
               .confirmed = confirmed == offer.content,
               .time_zone = time_zone,

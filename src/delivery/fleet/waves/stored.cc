@@ -23,6 +23,7 @@ Json Offer::to_json() const {
   if (!unchanged_by.empty()) out["unchangedBy"] = unchanged_by;
   if (follows_site) out["followsSite"] = true;
   if (before_at != WallTime()) out["beforeAt"] = format_rfc3339(before_at);
+  if (backdated) out["backdated"] = format_rfc3339(*backdated);
   if (round_id != 0) out["roundId"] = round_id;
   return out;
 }
@@ -41,7 +42,8 @@ Offer Offer::from_json(const Json& stored) {
           .unchanged_by = json::str(stored, "unchangedBy"),
           .follows_site = json::boolean(stored, "followsSite"),
           .before_at = parse_rfc3339(json::str(stored, "beforeAt")).value_or(WallTime()),
-          .round_id = json::integer(stored, "roundId")};
+          .round_id = json::integer(stored, "roundId"),
+          .backdated = parse_rfc3339(json::str(stored, "backdated"))};
 }
 
 Json WaveState::to_json() const {
@@ -57,7 +59,7 @@ Json WaveState::to_json() const {
   if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
   if (round_id != 0) out["roundId"] = round_id;
   if (completed != WallTime()) out["completed"] = format_rfc3339(completed);
-  if (is_from_snapshot) out["fromSnapshot"] = true;
+  if (!restored_revision.empty()) out["restoredRevision"] = restored_revision;
   return out;
 }
 
@@ -71,7 +73,7 @@ WaveState WaveState::from_json(const Json& stored) {
                   .why_stopped = json::str(stored, "whyStopped"),
                   .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime()),
                   .round_id = json::integer(stored, "roundId"),
-                  .is_from_snapshot = json::boolean(stored, "fromSnapshot")};
+                  .restored_revision = json::str(stored, "restoredRevision")};
   state.completed = parse_rfc3339(json::str(stored, "completed")).value_or(state.wave_began);  // An older hub has none.
   for (WavePhase phase : {WavePhase::kProgressing, WavePhase::kStopped})
     if (json::str(stored, "phase") == kWavePhaseNames[static_cast<int>(phase)]) state.phase = phase;

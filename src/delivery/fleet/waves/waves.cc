@@ -90,7 +90,7 @@ class WavePlanner {
     // The round may have ended after the snapshot, so sites must not take a rollback for a part of it.
     if (std::exchange(state_.was_restored, false)) {
       renew_round_id();
-      state_.is_from_snapshot = true;
+      state_.restored_revision = state_.revision;
     }
     if (state_.revision != revision) begin(revision);
     state_.wave = std::min(state_.wave, policy_.waves.size() - 1);
@@ -120,7 +120,7 @@ class WavePlanner {
       renew_round_id();
     }
     state_.revision = revision;
-    state_.is_from_snapshot = false;
+    if (revision != state_.restored_revision) state_.restored_revision.clear();
     state_.phase = WavePhase::kProgressing;
     state_.why_stopped.clear();
     begin_wave(0);
@@ -136,7 +136,7 @@ class WavePlanner {
     if (state_.wave + 1 < policy_.waves.size()) return begin_wave(state_.wave + 1);
     state_.phase = WavePhase::kComplete;
     state_.complete_revision = state_.revision;
-    state_.completed = now_;
+    if (state_.restored_revision.empty()) state_.completed = now_;
     state_.soak_began.reset();
   }
 
@@ -298,6 +298,13 @@ class WavePlanner {
     return !site.not_now || site.taken != site.offer.content || site.health == SiteHealth::kUnhealthy;
   }
 
+  void stamp(Offer& offer) const {
+    const WallTime last = std::max(offer.made(), state_.completed);
+    offer.backdated = state_.restored_revision.empty() ? std::nullopt : std::optional(last);
+    offer.at = now_;
+    offer.round_id = state_.round_id;
+  }
+
   std::optional<Offer> way_back(const WaveSite& site) const {
     if (!policy_.returns || settled(site).empty() || settled(site) == site.offer.content || !may_return_now(site))
       return std::nullopt;
@@ -306,8 +313,7 @@ class WavePlanner {
     offer.revision = offer.before_revision;
     offer.follows_site = false;
     offer.unchanged_by.clear();
-    offer.at = now_;
-    offer.round_id = state_.round_id;
+    stamp(offer);
     return offer;
   }
 
@@ -341,7 +347,7 @@ class WavePlanner {
     if (!was_moved(site)) {
       offer.before = offer.content;
       offer.before_revision = offer.revision;
-      offer.before_at = offer.at;
+      offer.before_at = offer.made();
       offer.round = state_.round;
       offer.was_unhealthy = site.health == SiteHealth::kUnhealthy;
       offer.failed_before = site.failed;
@@ -349,10 +355,7 @@ class WavePlanner {
     }
     offer.content = site.wanted;
     offer.revision = state_.revision;
-    // A site refuses an offer that is older than what it runs.
-    const bool may_be_ahead = state_.is_from_snapshot && !site.taken.empty() && site.taken != site.offer.content;
-    offer.at = may_be_ahead ? std::max(offer.at, state_.completed) : now_;
-    offer.round_id = state_.round_id;
+    stamp(offer);
     return offer;
   }
 

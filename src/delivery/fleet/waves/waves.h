@@ -28,9 +28,12 @@ struct Offer {
   WallTime retried{};          // when the site was last asked to retry what has failed
   std::string unchanged_by{};  // the newest later commit of the round that has left `content` as it is
   bool follows_site = false;   // It goes back to `before` because the site has changed, for example its labels.
-  WallTime before_at{};        // when `before` was offered
+  WallTime before_at{};        // made() of the offer of `before`
   int64_t round_id = 0;        // WaveState::round_id at `at`; 0 from an older release
+  // Of a commit from a snapshot: a time before that snapshot. A site refuses an order that is older than what it runs.
+  std::optional<WallTime> backdated{};
 
+  WallTime made() const { return backdated.value_or(at); }
   bool is_rollback() const { return content == before && !follows_site; }
 
   bool operator==(const Offer&) const = default;
@@ -78,9 +81,9 @@ struct WaveState {
   bool retry_asked = false;  // since the last plan; not stored
   // What sites know the round by. Unlike `round`, it does not repeat after a hub has been restored.
   int64_t round_id = 0;
-  WallTime completed{};           // when `complete_revision` went through
-  bool is_from_snapshot = false;  // No commit has begun since a restore, so sites may run later ones.
-  bool was_restored = false;      // since the last plan; not stored
+  WallTime completed{};             // when `complete_revision` went through
+  std::string restored_revision{};  // `revision` at a restore, until another begins. Sites may run later ones.
+  bool was_restored = false;        // since the last plan; not stored
 
   bool operator==(const WaveState&) const = default;
   Json to_json() const;

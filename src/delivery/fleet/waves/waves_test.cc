@@ -235,21 +235,24 @@ TEST_CASE("waves: a restored hub gives no round the name of one that sites may k
   }
 }
 
-TEST_CASE("waves: a restored hub does not present the snapshot's commit as new to a site that is ahead") {
-  Fleet fleet;
-  fleet.push("new");
-  fleet.run(1h);
-  const WallTime snapshot = fleet.now;
-  fleet.now += 24h;
-  fleet.state.was_restored = true;
-  fleet.offer();
-  fleet.sites[0].taken = fleet.sites[1].taken = "newer";
-  fleet.sites[0].offer = {};
-  fleet.sites[1].wanted = fleet.sites[2].wanted = "new, with another label";
-  fleet.offer();
-  for (int i = 0; i < 3; ++i) {
-    CHECK(fleet.sites[i].offer.content == fleet.sites[i].wanted);
-    CHECK((fleet.sites[i].offer.at <= snapshot) == (i < 2));
+TEST_CASE("waves: a restored hub does not present the snapshot's commit as new, since sites may run later ones") {
+  for (const auto& [content, age] : {std::pair("new", 60min), {"new", 1min}, {"bad", 60min}}) {
+    Fleet fleet;
+    fleet.push(content);
+    fleet.run(age);
+    const WallTime snapshot = fleet.now;
+    fleet.now += 24h;
+    fleet.state.was_restored = true;
+    fleet.offer();
+    if (fleet.state.phase == kStopped) fleet.state.revision.clear();  // a retry
+    fleet.run(1h);
+    fleet.sites[0].offer = {};
+    fleet.sites[1].wanted += ", with another label";
+    fleet.offer();
+    for (const WaveSite& site : fleet.sites) CHECK((site.offer.made() <= snapshot));
+    fleet.push("newest");
+    fleet.offer();
+    CHECK((fleet.sites[1].offer.made() == fleet.now));
   }
 }
 
