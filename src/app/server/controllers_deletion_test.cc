@@ -68,6 +68,45 @@ TEST_CASE("controllers: orphaning and foreground deletion") {
   CHECK(c.list(api::kPods).empty());
 }
 
+TEST_CASE("controllers: a change to Retain also keeps the claims of pods that were scaled away") {
+  TestCluster c;
+  REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
+  Json set = deployment("db", 2, "ok");
+  set["kind"] = "StatefulSet";
+  set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = "Delete";
+  set["spec"]["volumeClaimTemplates"] = json::parse_json(R"([{"metadata": {"name": "data"},
+      "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}])")
+                                            .value();
+  set["spec"]["podManagementPolicy"] = "Parallel";
+  c.must_create(api::kStatefulSets, set);
+  const auto change = [&](const Json& spec) {
+    REQUIRE(c.client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge, {{"spec", spec}}));
+  };
+  const auto owners = [&] {
+    return json::find(c.get(api::kPersistentVolumeClaims, "data-db-1"), {"metadata", "ownerReferences"}).size();
+  };
+  REQUIRE(c.settles([&] { return owners() == 1 && c.list(api::kPods).size() == 2; }));
+  change({{"replicas", 1}});
+  REQUIRE(c.settles([&] { return c.list(api::kPods).size() == 1; }));
+  change({{"persistentVolumeClaimRetentionPolicy", {{"whenDeleted", "Retain"}, {"whenScaled", "Delete"}}}});
+  CHECK(c.eventually([&] { return owners() == 0; }));
+  CHECK_FALSE(c.get(api::kPersistentVolumeClaims, "data-db-1").is_null());
+}
+
+TEST_CASE("controllers: a foreground deletion reaches a dependent that misspells the owner's kind") {
+  TestCluster c;
+  const api::ObjectPtr owner =
+      c.client->create(api::kConfigMaps, "default", {{"metadata", {{"name", "owner"}}}}).value();
+  const Json reference = json::object_of("apiVersion", "v1", "kind", "configmap", "name", "owner", "uid",
+                                         owner->meta().uid, "blockOwnerDeletion", true);
+  c.must_create(api::kConfigMaps, {{"metadata", {{"name", "owned"}, {"ownerReferences", Json::array({reference})}}}});
+  api::Options foreground;
+  foreground.propagation_policy = "Foreground";
+  REQUIRE(c.client->remove(api::kConfigMaps, "default", "owner", foreground));
+  CHECK(c.eventually(
+      [&] { return c.get(api::kConfigMaps, "owner").is_null() && c.get(api::kConfigMaps, "owned").is_null(); }));
+}
+
 TEST_CASE("controllers: a StatefulSet does not take its orphaned claims back, and makes no second revision") {
   TestCluster c;
   REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));

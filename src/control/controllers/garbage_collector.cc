@@ -226,8 +226,11 @@ Result<OwnerState> GarbageCollector::owner_state(const GcNode& node, const api::
                                                  bool& unknown) {
   auto row = context_.catalog.find_kind(owner.api_version, owner.kind);
   if (!row) {
-    // Its CRD may have been deleted right after it.
-    if (std::lock_guard l(mutex_); graph_.was_deleted(owner.uid, node.ns)) return OwnerState::kAbsent;
+    // Its CRD may have been deleted right after it, or the reference may name a version that is no longer served.
+    const std::lock_guard l(mutex_);
+    if (graph_.was_deleted(owner.uid, node.ns)) return OwnerState::kAbsent;
+    const auto by_uid = graph_.find(owner.uid);
+    if (by_uid && by_uid->foreground && (by_uid->ns.empty() || by_uid->ns == node.ns)) return OwnerState::kWaiting;
     unknown = true;
     return OwnerState::kSolid;
   }

@@ -7,7 +7,8 @@
 namespace skerry::controllers {
 namespace {
 
-constexpr auto kLookAgain = milliseconds(1000), kAskAgain = milliseconds(5000);  // kAskAgain: who is away
+constexpr auto kLookAgain = milliseconds(1000), kAskAgain = milliseconds(5000);
+constexpr seconds kEagerFor{10};
 constexpr std::string_view kFinalizer = "kubernetes";
 
 std::string counts(const std::map<std::string, int64_t>& what, const char* middle) {
@@ -98,7 +99,9 @@ Result<Outcome> NamespaceController::reconcile(const Key& name) {
     ns["status"] = std::move(status);
     ns = TRY(client().update_status(api::kNamespaces, "", std::move(ns)))->json();
   }
-  if (!content.empty()) return Outcome{content.away.empty() || !content.remaining.empty() ? kLookAgain : kAskAgain};
+  // Each look deletes what remains again, which calls its webhooks.
+  const WallTime deleted = parse_rfc3339(json::str(ns, {"metadata", "deletionTimestamp"})).value_or(WallTime());
+  if (!content.empty()) return Outcome{clock().now() - deleted < kEagerFor ? kLookAgain : kAskAgain};
 
   Json rest = Json::array();
   for (auto& f : json::array_or_empty(json::find(ns, {"spec", "finalizers"})))

@@ -80,6 +80,7 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
       if (p.revision != history.now.name && p.ordinal >= first_replaced) old_pods.push_back(pod);
       pods.push_back(std::move(p));
     }
+  TRY(release_retained_claims(*object, set));
   FetchAhead::Step ahead;
   if (FetchAhead::concerns(set) && !object->meta().deleting) {
     const bool all_run =
@@ -145,6 +146,26 @@ Status StatefulController::make_claims(const api::Object& owner, const Json& set
       events_.record(about, "Warning", "FailedCreate", what + " failed error: " + made.error().message);
       pods_.note_failed_create(owner.key(), made.error());
       return made.error();
+    }
+  }
+  return {};
+}
+
+// After a change to `whenDeleted: Retain`, also the claims of pods that were scaled away must outlive the set.
+Status StatefulController::release_retained_claims(const api::Object& owner, const Json& set) {
+  if (json::str(set, {"spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"}) == "Delete") return {};
+  const api::Meta& meta = owner.meta();
+  for (const Json& claim_template : json::list_of(json::find(set, "spec"), "volumeClaimTemplates")) {
+    const std::string prefix = json::str(claim_template, {"metadata", "name"}) + "-";
+    for (const api::ObjectPtr& claim : cache(api::kPersistentVolumeClaims).in_namespace(meta.ns)) {
+      const api::Meta& of_claim = claim->meta();
+      if (!of_claim.name.starts_with(prefix) ||
+          !std::ranges::contains(of_claim.owners, meta.uid, &api::OwnerReference::uid))
+        continue;
+      api::Meta pod;
+      pod.name = of_claim.name.substr(prefix.size());
+      if (ordinal_of(meta.name, pod.name) >= 0 && !cache(api::kPods).get(api::make_key(meta.ns, pod.name)))
+        TRY(keep_owners(owner, set, pod));
     }
   }
   return {};

@@ -247,7 +247,7 @@ std::optional<Json> owners_of_claim(const Json& set, const api::Meta& pod, const
     wanted.push_back(owner);
   }
   if (!has_other || !(goes_with_set || goes_with_pod)) {
-    if (goes_with_pod && is_surplus) wanted.push_back(controller_reference("v1", "Pod", pod));
+    if (goes_with_pod && is_surplus && !pod.uid.empty()) wanted.push_back(controller_reference("v1", "Pod", pod));
     else if (goes_with_set) wanted.push_back(controller_reference("apps/v1", "StatefulSet", api::parse_meta(set)));
   }
   if (wanted == owners) return std::nullopt;
