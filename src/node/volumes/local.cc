@@ -12,6 +12,7 @@
 #include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "lib/os/fstab.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/mounts.h"
 #include "lib/os/project_quota.h"
@@ -316,6 +317,8 @@ Status LocalVolumes::erase(const Json& volume, const std::string& path) {
     return TRY(guard_.was_created_here(path))
                ? internal_error(folder_of_volume(path) + " is not there: is its disk mounted?")
                : Status();
+  // The mount point of a missing disk is an empty directory, in which every removal succeeds.
+  if (!exists(path) && !exists(disk_file_of(path))) TRY(os::check_fstab_mounts(folder_of_volume(path)));
   (void)os::limit_project(path, 0);
   TRY(remove_tree(path));
   TRY(remove_tree(path + ".new"));

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The class local-path: sizes hold and grow, data outlives pods, boots and servers, and goes only when its policy says so."""
 from disks import *
-from lib import check, done, glob, sh, SKERRY
+from lib import check, done, glob, sh, temp_dir, SKERRY
 from lib import skip_check
 from lib.kernel import grows_mounted_volumes
 
@@ -110,6 +110,25 @@ s.start()
 comes("no empty volume takes the place of the data", lambda: s.told("shop", "FailedMount", "is its disk mounted"))
 os.rename(storage + ".away", storage)
 check(s.run("shop", "cat /v/rows") == "row", "the pod starts when it is back")
+
+print("a claim is deleted while only the mount point of its disk is there")
+s.claim("hidden", "16Mi")
+s.pod("hidden", of_claim("hidden"))
+s.run("hidden", "true")
+hidden, hidden_volume = place("hidden"), volume_of("hidden")
+s.delete(PODS + "hidden")
+comes("its volume is unmounted", lambda: hidden not in open("/proc/mounts").read())
+sh("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={temp_dir()},workdir={temp_dir()}", "overlay", "/etc")
+with open("/etc/fstab", "w") as fstab:
+    fstab.write(f"{storage}.away {storage} none bind,nofail 0 0\n")
+os.rename(storage, storage + ".away")
+os.mkdir(storage)
+s.delete(CLAIMS + "hidden")
+comes("the deletion waits", lambda: s.told(os.path.basename(hidden_volume), "VolumeFailedDelete", "is not mounted"))
+os.rmdir(storage)
+os.rename(storage + ".away", storage)
+sh("umount", "--lazy", "/etc")
+comes("and is carried out when the disk is back", lambda: s.gone(hidden_volume) and not glob.glob(hidden + "*"))
 
 print("a boot with the volumes in another directory")
 s.stop()
