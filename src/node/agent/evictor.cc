@@ -148,7 +148,8 @@ void Evictor::look() {
 }
 
 void Evictor::collect_images(int down_to_percent) {
-  if (collecting_.exchange(true)) return;
+  // Only the list of pods protects the image of a pod that has no container.
+  if (!parts_.pods.knows_all_pods() || collecting_.exchange(true)) return;
   parts_.pulls.post([this, down_to_percent] {
     agent::collect_images(parts_.runtime, parts_.options.data_dir, down_to_percent, parts_.pods.images_in_use());
     collecting_ = false;
@@ -157,6 +158,7 @@ void Evictor::collect_images(int down_to_percent) {
 
 // `collected`: no collection was under way when the disk was measured.
 bool Evictor::images_go_first(MonoTime now, bool collected) {
+  if (!parts_.pods.knows_all_pods()) return true;
   if (collected_at_ && now - *collected_at_ < kImagesAgain) return !collected && now - *collected_at_ < kImagesPatience;
   collected_at_ = now;
   collect_images(0);

@@ -191,8 +191,10 @@ void ImageFolder::import(const std::string& name, File& file) {
   }
   file.complaint.clear();
   file.images.clear();
+  file.names.clear();
   for (auto& image : *images) {
     file.images.push_back(image.id);
+    file.names.append_range(image.repo_tags);
     LOG_INFO("images", "imported " << (image.repo_tags.empty() ? image.id : skerry::join(image.repo_tags, ", "))
                                    << " from " << name);
   }
@@ -204,6 +206,7 @@ void ImageFolder::pull(const std::string& name, File& file) {
   auto references = parse_image_list(*text);
   if (!references) return complain(name, file, references.error().message, false);
   file.images.clear();
+  file.names = *references;
   std::vector<std::string> failed;
   std::string why;
   for (auto& reference : *references) {
@@ -260,6 +263,7 @@ void ImageFolder::load() {
     File& file = files_[name];
     file.mark = json::str(entry, "mark");
     file.version = json::str(entry, "version");
+    file.names = json::strings(json::find(entry, "names"));
     for (auto& id : json::array_or_empty(json::find(entry, "images")))
       if (id.is_string()) file.images.push_back(id.get<std::string>());
   }
@@ -270,10 +274,13 @@ void ImageFolder::save_and_pin() {
   std::set<std::string> pinned;
   for (auto& [name, file] : files_) {
     pinned.insert(file.images.begin(), file.images.end());
+    for (const std::string& reference : file.names)
+      if (const auto image = runtime_.find_image(reference); image && *image) pinned.insert((*image)->id);
     // What went wrong is found out anew, and told again, by the next start.
     entries[name] = {{"mark", file.complaint.empty() && !file.again ? file.mark : ""},
                      {"version", file.version},
-                     {"images", file.images}};
+                     {"images", file.images},
+                     {"names", file.names}};
   }
   if (Status s = runtime_.pin_images(pinned); !s) LOG_WARN("images", "cannot pin images: " << s.error().message);
   else told_pins_ = true;

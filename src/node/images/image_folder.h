@@ -50,6 +50,7 @@ class ImageFolder {
     std::string version;
     std::string mark;                 // size and times: what was imported
     std::vector<std::string> images;  // ids
+    std::vector<std::string> names;   // A later pull may move one to another image.
     std::string complaint;            // what is wrong with it; told already
     bool again = false;               // worth another try without a change
   };

@@ -323,6 +323,8 @@ std::set<std::string> PodManager::images_in_use() const {
   return used;
 }
 
+bool PodManager::knows_all_pods() const { return deps_.mirror.source(api::kPods).synced(); }
+
 PodManager::WorkerPtr PodManager::find_worker(const std::string& uid) const {
   MutexLock lock(mutex_);
   const auto found = pods_.find(uid);

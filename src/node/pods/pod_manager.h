@@ -90,6 +90,7 @@ class PodManager final : public client::Reconciler {
   bool is_active(const std::string& uid) const;
   // Image IDs, including those of image volumes and of containers that have yet to start.
   std::set<std::string> images_in_use() const;
+  bool knows_all_pods() const;  // False while the mirror loads, or is lost and not yet filled again.
   std::string log_directory(const Json& pod) const { return pod_log_directory(deps_.options, pod); }
 
   Result<client::Outcome> reconcile(const client::Key& uid) override;

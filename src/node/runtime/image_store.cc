@@ -333,12 +333,9 @@ Result<ImageInfo> ImageStore::add(const NewImage& image) {
   };
   for (auto& [id, other] : images_) {
     if (id == stored.info.id) continue;
-    auto& tags = other.info.repo_tags;
-    tags.erase(std::remove_if(tags.begin(), tags.end(),
-                              [&](const std::string& tag) {
-                                return std::find(image.tags.begin(), image.tags.end(), tag) != image.tags.end();
-                              }),
-               tags.end());
+    const auto moves = [&](const std::string& tag) { return std::ranges::contains(image.tags, tag); };
+    // A preloaded tag has to stay available offline.
+    if (std::erase_if(other.info.repo_tags, moves) > 0 && other.info.pinned) kept.info.pinned = true;
   }
   add_names(kept.info.repo_tags, image.tags);
   add_names(kept.info.repo_digests, image.digests);
@@ -380,9 +377,10 @@ Status ImageStore::remove(const std::string& reference) {
   };
   bool named = take(stored.info.repo_tags) || take(stored.info.repo_digests);
   if (!named || stored.info.repo_tags.empty()) images_.erase(stored.info.id);
-  TRY(save_locked());
+  // A full disk has room for the list only once the layers are gone. An image without its layers is not loaded.
+  const Status saved = save_locked();
   collect_locked();
-  return {};
+  return saved ? saved : save_locked();
 }
 
 std::string ImageStore::partial_path(const std::string& digest) const {
