@@ -130,7 +130,9 @@ upgrade::OsHost host_to_update(const Options& options, const Layout& layout) {
 
 Result<std::function<Status()>> prepare_upgrade_for_restore(const Options& options, const Layout& layout) {
   const upgrade::Machine machine = machine_to_upgrade(options, layout);
-  TRY(upgrade::finish_begun_rollback(machine));
+  // The restore may be the only cure for that.
+  if (const Status finished = upgrade::finish_begun_rollback(machine); !finished)
+    LOG_WARN("upgrade", finished.error().message);
   return std::function<Status()>(
       [machine] { return upgrade::give_up(machine, "it was ended for the restore of a snapshot"); });
 }

@@ -29,6 +29,7 @@
 #include "store/snapshots/sealing.h"
 #include "store/store/plain_copy.h"
 #include "store/store/restore_steps.h"
+#include "store/store/revision_mark.h"
 #include "store/store/snapshot_edits.h"
 #include "store/store/sqlite_store.h"
 
@@ -56,6 +57,8 @@ Status catch_up_with_etcd(const ClusterOptions& options, const Layout& layout) {
   TRY(check_etcd_can_be_loaded(options, layout));
   const auto etcd = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   rotate_cas();
+  // An etcd that was itself restored from a backup may have retired keys.
+  if (TRY(etcd->look()).revision() < TRY(store::RevisionMark::read(etcd_mark_path(layout)))) return {};
   TRY(load_keys_from_etcd(*etcd, options, layout));
   rotate_cas();
   return {};
