@@ -334,8 +334,10 @@ Result<ImageInfo> ImageStore::add(const NewImage& image) {
   for (auto& [id, other] : images_) {
     if (id == stored.info.id) continue;
     const auto moves = [&](const std::string& tag) { return std::ranges::contains(image.tags, tag); };
-    // A preloaded tag has to stay available offline.
-    if (std::erase_if(other.info.repo_tags, moves) > 0 && other.info.pinned) kept.info.pinned = true;
+    if (std::erase_if(other.info.repo_tags, moves) == 0 || !other.info.pinned) continue;
+    // A preloaded tag has to stay available offline, but not each image that it has ever named.
+    if (!std::exchange(kept.info.pinned, true)) pinned_by_tag_.insert(kept.info.id);
+    if (other.info.repo_tags.empty() && pinned_by_tag_.erase(id) > 0) other.info.pinned = false;
   }
   add_names(kept.info.repo_tags, image.tags);
   add_names(kept.info.repo_digests, image.digests);
@@ -352,6 +354,7 @@ Status ImageStore::pin(const std::set<std::string>& ids) {
   WriteLock write_lock(*this);
   std::lock_guard lock(mutex_);
   refresh_locked();
+  pinned_by_tag_.clear();
   bool changed = false;
   for (auto& [id, stored] : images_) {
     bool pinned = ids.contains(id);

@@ -120,7 +120,8 @@ class ImageStore {
   mutable std::map<std::string, Stored> images_;  // by id
   mutable std::string loaded_version_;
   std::map<std::string, int> holds_;
-  std::set<std::string> whole_;  // layers that were read or unpacked
+  std::set<std::string> pinned_by_tag_;  // IDs that have got their pin with a tag, since pin() was last called
+  std::set<std::string> whole_;          // layers that were read or unpacked
   uint64_t next_temporary_ = 0;
 };
 

@@ -295,6 +295,8 @@ TEST_CASE("import: an OCI archive, and a docker archive that moves a tag") {
   CHECK(s.store->find((*moved)[0].id)->pinned);
   REQUIRE(import_archive(*s.store, s.path + "/oci.tar"));
   CHECK(s.store->find((*images)[0].id)->pinned);  // The tag has brought its pin along.
+  REQUIRE(import_archive(*s.store, s.path + "/docker.tar"));
+  CHECK_FALSE(s.store->find((*images)[0].id)->pinned);  // And it takes it away again.
   REQUIRE(os::write_file_atomic(s.path + "/none.tar", testing::make_tar({{"readme", '0', "x"}})));
   CHECK_FALSE(import_archive(*s.store, s.path + "/none.tar"));
   CHECK(os::list_directory(s.path + "/images/tmp")->empty());
