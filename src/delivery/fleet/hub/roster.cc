@@ -10,6 +10,7 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kStatusWriters = 6;
+constexpr size_t kLongestRevision = 64;
 constexpr int kBeatsMissed = 3;
 constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
 constexpr milliseconds kFetchPoll{500};
@@ -219,7 +220,9 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
     if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
     if (site.report.empty() && !site.due) set_due(site, now);
     const std::string offered = site.offer.content;
-    site.take_report(TRY(json::parse_json(frame.body)), clock_.now());
+    const Json report = TRY(json::parse_json(frame.body));
+    site.take_report(report, clock_.now());
+    site.live_revision = json::str(report, "revision").substr(0, kLongestRevision);
     if (site.offer.content != offered) site.offer_is_stored = false;
     if (!std::exchange(site.online, true)) site.seen = clock_.now();
     site.visit->reported = site.has_reported = true;

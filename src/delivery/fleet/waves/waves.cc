@@ -298,9 +298,9 @@ class WavePlanner {
     return !site.not_now || site.taken != site.offer.content || site.health == SiteHealth::kUnhealthy;
   }
 
-  void stamp(Offer& offer) const {
-    const WallTime last = std::max(offer.made(), state_.completed);
-    offer.backdated = state_.restored_revision.empty() ? std::nullopt : std::optional(last);
+  void stamp(Offer& offer, const WaveSite& site) const {
+    const bool may_be_ahead = !state_.restored_revision.empty() && site.live_revision != state_.restored_revision;
+    offer.backdated = may_be_ahead ? std::optional(std::max(offer.made(), state_.completed)) : std::nullopt;
     offer.at = now_;
     offer.round_id = state_.round_id;
   }
@@ -313,7 +313,7 @@ class WavePlanner {
     offer.revision = offer.before_revision;
     offer.follows_site = false;
     offer.unchanged_by.clear();
-    stamp(offer);
+    stamp(offer, site);
     return offer;
   }
 
@@ -355,7 +355,7 @@ class WavePlanner {
     }
     offer.content = site.wanted;
     offer.revision = state_.revision;
-    stamp(offer);
+    stamp(offer, site);
     return offer;
   }
 

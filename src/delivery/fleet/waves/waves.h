@@ -63,6 +63,7 @@ struct WaveSite {
   std::vector<std::string> progressing{};  // the progressing applications that it has named
   bool omits_applications = false;         // more are degraded or progressing than its report has room for
   WallTime seen{};                         // when it last reported, or was last heard before it went offline
+  std::string live_revision{};             // that of `taken`; empty unless it has reported since the hub started
 };
 
 enum class WavePhase { kComplete, kProgressing, kStopped };

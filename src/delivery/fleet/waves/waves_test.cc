@@ -250,6 +250,12 @@ TEST_CASE("waves: a restored hub does not present the snapshot's commit as new, 
     fleet.sites[1].wanted += ", with another label";
     fleet.offer();
     for (const WaveSite& site : fleet.sites) CHECK((site.offer.made() <= snapshot));
+    if (fleet.state.phase == kComplete) {
+      fleet.sites[2].live_revision = fleet.revision;
+      fleet.sites[2].wanted += ", for a site that runs it";
+      fleet.offer();
+      CHECK((fleet.sites[2].offer.made() == fleet.now));
+    }
     fleet.push("newest");
     fleet.offer();
     CHECK((fleet.sites[1].offer.made() == fleet.now));
