@@ -198,4 +198,10 @@ Status finish_data_rollback(const Layout& layout, const std::string& saved) {
   return sync_data(layout);
 }
 
+Result<bool> has_files_to_roll_back(const Layout& layout, const std::string& saved) {
+  for (const std::string& file : TRY(data_files_in(saved)))
+    if (TRY(os::is_present(layout.data_dir + "/" + file + kRollbackSuffix))) return true;
+  return false;
+}
+
 }  // namespace skerry::app

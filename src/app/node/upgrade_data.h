@@ -26,5 +26,7 @@ Status prepare_data_rollback(const Layout& layout, const std::string& saved, con
 
 // Renames the prepared files into place. It needs no free space.
 Status finish_data_rollback(const Layout& layout, const std::string& saved);
+// Whether that has yet to put a file other than the store in place.
+Result<bool> has_files_to_roll_back(const Layout& layout, const std::string& saved);
 
 }  // namespace skerry::app

@@ -130,9 +130,11 @@ upgrade::OsHost host_to_update(const Options& options, const Layout& layout) {
 
 Result<std::function<Status()>> prepare_upgrade_for_restore(const Options& options, const Layout& layout) {
   const upgrade::Machine machine = machine_to_upgrade(options, layout);
-  // The restore may be the only cure for that.
-  if (const Status finished = upgrade::finish_begun_rollback(machine); !finished)
+  if (const Status finished = upgrade::finish_begun_rollback(machine); !finished) {
+    // The restore cures a store that cannot be rolled back, but no other file.
+    if (has_files_to_roll_back(layout, machine.saved_dir()).value_or(true)) return finished.error();
     LOG_WARN("upgrade", finished.error().message);
+  }
   return std::function<Status()>(
       [machine] { return upgrade::give_up(machine, "it was ended for the restore of a snapshot"); });
 }

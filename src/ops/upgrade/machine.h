@@ -16,6 +16,7 @@ namespace skerry::upgrade {
 enum class ServerData { kNotSaved, kIntact, kUnusable };
 
 struct Machine {
+  std::string saved_dir() const { return dir + "/saved"; }
   std::string aside_dir() const { return dir + "/spoiled"; }  // for the files that a rollback replaces
 
   std::string dir;         // for the record and the saved data

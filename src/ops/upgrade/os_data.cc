@@ -44,8 +44,8 @@ Status begin_os_data_rollback(const OsHost& host, const Json& note, WallTime now
     if (now - parse_rfc3339(json::str(note, "time")).value_or(WallTime()) > kSavedOsDataLifetime)
       return Error(Reason::kConflict, "the copy from " + json::str(note, "time") + " is too old. It is kept as " +
                                           saved_os_data(host) + "/state.db");
-    TRY(os::remove_tree(machine.dir + "/saved"));
-    TRY(os::rename_file(saved_os_data(host), machine.dir + "/saved"));
+    TRY(os::remove_tree(machine.saved_dir()));
+    TRY(os::rename_file(saved_os_data(host), machine.saved_dir()));
   }
   TRY(write_record(machine.dir, {.phase = Phase::kReturning,
                                  .from = machine.build,

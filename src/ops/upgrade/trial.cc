@@ -64,7 +64,7 @@ class Trial {
   }
 
  private:
-  std::string saved() const { return machine_.dir + "/saved"; }
+  std::string saved() const { return machine_.saved_dir(); }
 
   Status note(Phase phase) {
     record_.phase = phase;
