@@ -352,7 +352,7 @@ TEST_CASE("custom kinds: versions that a webhook converts, over HTTPS") {
   Json definition = definition_of("boats", "Boat");
   definition["spec"]["conversion"] = converter.conversion();
   h.define(definition);
-  REQUIRE(h.eventually([&] { return h.client->list(kNewBoats).has_value(); }));
+  REQUIRE(h.eventually([&] { return h.condition("boats.example.com", "Established").starts_with("True"); }));
   std::atomic<int> heard{0};
   api::Request watching;
   watching.verb = api::Verb::kWatch;
