@@ -115,14 +115,11 @@ Status execute_certificate(const Options& options) {
   if (word == "check") return check_certificates(layout, tls);
   if (!server && word == "rotate-ca")
     return Error(Reason::kConflict, "cannot rotate the CAs on an agent. Run this on a server");
-  using enum auth::Rotation;
+  auth::Rotation rotation = finish ? auth::Rotation::kFinish : auth::Rotation::kAuthorities;
+  if (word == "rotate") rotation = auth::Rotation::kLeaves;
   bool is_pending = true;
-  if (!server) TRY(os::write_file_atomic(renewal_wish_file(layout), ""));
-  else
-    is_pending = TRY(rotate_on_server(options, layout, tls,
-                                      word == "rotate" ? kLeaves
-                                      : finish         ? kFinish
-                                                       : kAuthorities));
+  if (server) is_pending = TRY(rotate_on_server(options, layout, tls, rotation));
+  else TRY(os::write_file_atomic(renewal_wish_file(layout), ""));
   std::puts(is_pending ? "Restart skerry for it to take effect. Pods keep running."
                        : "This server already has the CAs of that file, so nothing was changed.");
   return {};
