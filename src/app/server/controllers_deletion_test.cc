@@ -93,20 +93,6 @@ TEST_CASE("controllers: a change to Retain also keeps the claims of pods that we
   CHECK_FALSE(c.get(api::kPersistentVolumeClaims, "data-db-1").is_null());
 }
 
-TEST_CASE("controllers: a foreground deletion reaches a dependent that misspells the owner's kind") {
-  TestCluster c;
-  const api::ObjectPtr owner =
-      c.client->create(api::kConfigMaps, "default", {{"metadata", {{"name", "owner"}}}}).value();
-  const Json reference = json::object_of("apiVersion", "v1", "kind", "configmap", "name", "owner", "uid",
-                                         owner->meta().uid, "blockOwnerDeletion", true);
-  c.must_create(api::kConfigMaps, {{"metadata", {{"name", "owned"}, {"ownerReferences", Json::array({reference})}}}});
-  api::Options foreground;
-  foreground.propagation_policy = "Foreground";
-  REQUIRE(c.client->remove(api::kConfigMaps, "default", "owner", foreground));
-  CHECK(c.eventually(
-      [&] { return c.get(api::kConfigMaps, "owner").is_null() && c.get(api::kConfigMaps, "owned").is_null(); }));
-}
-
 TEST_CASE("controllers: a StatefulSet does not take its orphaned claims back, and makes no second revision") {
   TestCluster c;
   REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));

@@ -134,7 +134,7 @@ void GarbageCollector::on_change(const api::Gvr& gvr, const api::ObjectPtr& befo
     std::lock_guard l(mutex_);
     if (before && (!after || after->meta().uid != before->meta().uid)) {
       look = graph_.erase(before->meta().uid);
-      graph_.note_deleted(before->meta());
+      graph_.note_deleted(before);
     }
     if (after) {
       auto more = graph_.put(gvr, after);
@@ -226,11 +226,9 @@ Result<OwnerState> GarbageCollector::owner_state(const GcNode& node, const api::
                                                  bool& unknown) {
   auto row = context_.catalog.find_kind(owner.api_version, owner.kind);
   if (!row) {
-    // Its CRD may have been deleted right after it, or the reference may name a version that is no longer served.
+    // Its CRD may have been deleted right after it.
     const std::lock_guard l(mutex_);
-    if (graph_.was_deleted(owner.uid, node.ns)) return OwnerState::kAbsent;
-    const auto by_uid = graph_.find(owner.uid);
-    if (by_uid && by_uid->foreground && (by_uid->ns.empty() || by_uid->ns == node.ns)) return OwnerState::kWaiting;
+    if (graph_.was_deleted(owner, node.ns)) return OwnerState::kAbsent;
     unknown = true;
     return OwnerState::kSolid;
   }

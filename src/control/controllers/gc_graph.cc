@@ -40,13 +40,17 @@ void GcGraph::unlink(const Entry& entry) {
     }
 }
 
-void GcGraph::note_deleted(const api::Meta& owner) {
-  if (has_dependents(owner.uid)) deleted_[owner.uid] = owner.ns;
+void GcGraph::note_deleted(const api::ObjectPtr& owner) {
+  if (has_dependents(owner->meta().uid)) deleted_[owner->meta().uid] = owner;
 }
 
-bool GcGraph::was_deleted(const std::string& uid, const std::string& ns) const {
-  const auto owner = deleted_.find(uid);
-  return owner != deleted_.end() && (owner->second.empty() || owner->second == ns);
+bool GcGraph::was_deleted(const api::OwnerReference& reference, const std::string& ns) const {
+  const auto found = deleted_.find(reference.uid);
+  if (found == deleted_.end()) return false;
+  const api::Object& owner = *found->second;
+  const Json value = owner.json();
+  return json::str(value, "apiVersion") == reference.api_version && json::str(value, "kind") == reference.kind &&
+         (owner.meta().ns.empty() || owner.meta().ns == ns);
 }
 
 void GcGraph::add_dependents(const std::string& uid, std::vector<std::string>& look) const {

@@ -38,9 +38,9 @@ class GcGraph {
   // An object is gone; likewise.
   std::vector<std::string> erase(const std::string& uid);
   // The deletion of an owner is remembered for as long as it has dependents.
-  void note_deleted(const api::Meta& owner);
-  // False also if an object in the namespace `ns` cannot belong to that owner.
-  bool was_deleted(const std::string& uid, const std::string& ns) const;
+  void note_deleted(const api::ObjectPtr& owner);
+  // False also if the reference names another version or kind, or is not valid in the namespace `ns`.
+  bool was_deleted(const api::OwnerReference& reference, const std::string& ns) const;
 
   // A copy, or nothing.
   std::optional<GcNode> find(const std::string& uid) const;
@@ -79,7 +79,7 @@ class GcGraph {
   std::set<api::Gvr> kinds_;
   std::unordered_set<Entry, UidHash, SameUid> nodes_;
   std::unordered_map<std::string, std::set<const Entry*, ByUid>> dependents_;  // by the owner's uid
-  std::unordered_map<std::string, std::string> deleted_;                       // the namespace, by a key of dependents_
+  std::unordered_map<std::string, api::ObjectPtr> deleted_;                    // by a key of dependents_
 };
 
 // What becomes of an object with owners, none of which is in doubt.
