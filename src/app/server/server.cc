@@ -298,9 +298,7 @@ bool ServerProcess::agree() {
   return all;
 }
 
-bool only_restores(const Options& options) {
-  return options.flag("cluster-reset") && !options.text("cluster-reset-restore-path").empty();
-}
+bool only_restores(const Options& options) { return !options.text("cluster-reset-restore-path").empty(); }
 
 Result<Ending> serve_server(const Options& options) {
   os::protect_process();

@@ -36,7 +36,6 @@ data = server.dir + "/data"
 state = data + "/server"
 SETTINGS = [*server.own, "--config", "/dev/null"]
 # These make a server exit with 1 early in its start, after the step that is tested.
-EXIT_BEFORE_RESTORE = ["--cluster-reset-restore-path", "nothing"]
 EXIT_BEFORE_STORE = ["--encryption-provider-config", scratch + "/missing"]
 EXIT_AFTER_STORE = ["--service-cidr", "10.77.0.0/16"]
 EXIT_BEFORE_LISTENING = ["--bind-address", "10.98.7.99"]
@@ -358,7 +357,7 @@ def roll_back_upgrade():
     with closing(sqlite3.connect(state + "/state.db")) as db, db:
         db.execute("DELETE FROM log WHERE key LIKE '%/kept'")
     failed = keep("failed")
-    argv = [*server.argv, *EXIT_BEFORE_RESTORE]
+    argv = [*server.argv, *EXIT_BEFORE_STORE]
     sweep("the rollback of an upgrade", argv, failed, exit_code=1, result=upgraded, faults=(KILL,))
     failed()
     shutil.copy(snapshot, state + "/state.db-old")
@@ -383,7 +382,7 @@ def roll_back_upgrade():
 
 
 def install_upgrade():
-    argv = [*server.argv, *EXIT_BEFORE_RESTORE]
+    argv = [*server.argv, *EXIT_BEFORE_STORE]
     upgrade_at("Keeping", "exit 1 # the new version", to=build.split()[0].removesuffix("-dirty"))
     sweep("the installation of an upgrade", argv, keep("passed"), exit_code=1, result=upgraded, faults=(KILL,),
           works=lambda: "the new version" in Path(data, "skerry").read_text() and Path(data, "skerry.previous").exists() and is_same_cluster())
@@ -395,7 +394,7 @@ def install_upgrade():
 
 def failing_upgrade():
     upgrade_at("Staged", f"echo lost >{state}/tls/service.key; exit 1")
-    sweep("an upgrade that fails", [*server.argv, *EXIT_BEFORE_RESTORE], keep("staged"), exit_code=1, under=data + "/upgrade",
+    sweep("an upgrade that fails", [*server.argv, *EXIT_BEFORE_STORE], keep("staged"), exit_code=1, under=data + "/upgrade",
           result=lambda: {**upgraded(), "replaced objects": None}, faults=(KILL,))
 
 
