@@ -5,13 +5,16 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <fstream>
 #include <mutex>
 
 #include "lib/base/strings.h"
+#include "lib/base/testing/temp_dir.h"
 #include "lib/crypto/sha256.h"
 #include "lib/http/server.h"
 #include "lib/json/json.h"
 #include "lib/os/files.h"
+#include "lib/os/mounts.h"
 #include "node/runtime/archive.h"
 #include "node/runtime/manifest.h"
 #include "node/runtime/test_support.h"
@@ -182,6 +185,21 @@ TEST_CASE("pull: an image for this platform, with a token, layers shared and rem
   CHECK(os::list_directory(s.path + "/images/layers")->empty());
   CHECK(*os::list_directory(s.path + "/images/blobs/sha256") == std::vector<std::string>{".twins"});
   CHECK(os::list_directory(s.path + "/images/blobs/sha256/.twins")->empty());
+}
+
+TEST_CASE("pull: an image is removed from a disk that is completely full") {
+  SKIP_WITHOUT_ROOT();
+  FakeRegistry registry;
+  const test_support::TempDir disk;
+  REQUIRE(os::mount_at("tmpfs", disk.path(), "tmpfs", 0, "size=64m"));
+  auto store = ImageStore::open(disk / "images").value();
+  const std::string id = pull_image(*store, {}, registry.domain + "/team/app:1", kGood).value().id;
+  const std::string block(4096, 'x');
+  for (std::ofstream ballast(disk / "ballast"); ballast << block << std::flush;) continue;
+  CHECK(store->remove(id));
+  CHECK(os::list_directory(disk / "images/layers").value().empty());
+  store.reset();
+  CHECK(os::unmount(disk.path()));
 }
 
 TEST_CASE("pull: a cut download goes on where it ended") {

@@ -87,4 +87,12 @@ hub.reaches("Stopped")
 hub.sees("pilot", "Healthy")
 check("needs a licence" in hub.do("status"), "the hub still knows why, after the site has returned")
 hub.until("and so does an event", lambda: "needs a licence" in hub.kubectl("get", "events", "-A"))
+
+print("a pilot that refuses the commit")
+renamed = json.loads(commit("", healthTimeout="2s")["fleet.yaml"]) | {"applications": [{"name": "other", "path": "other"}]}
+hub.push({"fleet.yaml": json.dumps(renamed), "other/a.yaml": config_map("other", "one")})
+hub.until("it holds the later wave back", lambda: "waiting for one of them to be healthy with the commit" in hub.status()["message"])
+check(is_spared("shop"), "which is not offered the commit")
+hub.do("pause", "pilot")
+hub.until("until the pilot is paused", lambda: not is_spared("shop"))
 done()
