@@ -84,8 +84,7 @@ s.wait("so does a deleted address", lambda: holds(s.net.name, VIPS[0]))
 if runs_ebpf_services():
     pins = require("Services use eBPF", lambda: glob.glob(s.dir + "/run/**/link_connect4", recursive=True))
     sh("bpftool", "link", "detach", "pinned", pins[0])
-    for pin in glob.glob(os.path.dirname(pins[0]) + "/link_*"):
-        os.unlink(pin)
+    sh("rm", "-f", *glob.glob(os.path.dirname(pins[0]) + "/link_*"))  # Skerry may be replacing the detached link's pin.
     s.wait("and eBPF's programs with their pins", lambda: os.path.exists(pins[0]) and who(a, web["clusterIP"], 80, 0.3) == "a")
 else:
     skip_check("the repair of eBPF programs needs a kernel that runs Services with eBPF")
