@@ -46,9 +46,11 @@ UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/backupschedules/": ["status.lastVerifiedBackup", "status.lastVerifiedTime", "status.verificationError",
                                       "status.damagedBackups", "status.claimsLeftOut", "status.missingBackups", "status.lostBackup",
                                       "status.deferred", "status.unreachableSince", "status.pruneError", "status.partlyDeletedBackups"],
-    "skerry.io/v1/fleets/": ["status.notes", "status.undelivered"],
+    "skerry.io/v1/fleets/": ["status.notes", "status.undelivered", "status.progress.roundId", "status.progress.completed",
+                             "status.progress.restoredRevision"],
     "skerry.io/v1/networkidentities/": ["spec.serviceAccount"],
-    "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil"],
+    "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil",
+                            "status.offer.beforeAt", "status.offer.roundId", "status.offer.backdated"],
     "skerry.io/v1/sources/": ["status.fetchedBy"],
     # It derives these roles from its own built-in CRDs.
     **{"rbac.authorization.k8s.io/v1/clusterroles//" + role: [
