@@ -91,6 +91,12 @@ Result<RestoreStage> restore_stage(const std::string& path) {
   return TRY(os::is_present(filled_marker(path))) ? RestoreStage::kFilled : RestoreStage::kNone;
 }
 
+Status check_not_half_restored(const std::string& path) {
+  if (!os::is_present(filling_marker(path)).value_or(false)) return {};
+  return Error(Reason::kGone, "a restore into " + path + " has not finished. To accept incomplete data, delete " +
+                                  filling_marker(path) + " on the node");
+}
+
 Status set_restore_stage(const std::string& path, RestoreStage stage) {
   if (stage == TRY(restore_stage(path))) return {};
   if (stage == RestoreStage::kFilled) {

@@ -31,6 +31,8 @@ Status mark_restored(int root, DataMark if_empty);
 // nothing in it that a pod wrote.
 enum class RestoreStage { kNone, kFilling, kFilled };
 Result<RestoreStage> restore_stage(const std::string& path);
+// For a manual volume. Gone if a restore into `path` has not finished.
+Status check_not_half_restored(const std::string& path);
 Status set_restore_stage(const std::string& path, RestoreStage stage);  // Atomic, and durable on return.
 
 }  // namespace skerry::agent

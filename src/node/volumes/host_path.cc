@@ -1,5 +1,6 @@
 #include "node/volumes/host_path.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,6 +24,16 @@ constexpr HostPathType kHostPathTypes[] = {
     {"Socket", S_IFSOCK, "a socket file"},         {"CharDevice", S_IFCHR, "a character device"},
     {"BlockDevice", S_IFBLK, "a block device"}};
 
+// As the kubelet does, it follows a symbolic link, and replaces nothing.
+Status create_host_file(const std::string& path) {
+  constexpr mode_t kMode = 0644;
+  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, kMode));
+  if (!file) return errno_error("create " + path, errno);
+  if (struct stat st{}; ::fstat(file.get(), &st) == 0 && S_ISREG(st.st_mode) && st.st_size == 0)
+    (void)::fchmod(file.get(), kMode);  // The umask may be stricter.
+  return {};
+}
+
 }  // namespace
 
 Status check_host_path(const HostPath& source) {
@@ -35,8 +46,10 @@ Status check_host_path(const HostPath& source) {
   const auto* type = std::ranges::find(kHostPathTypes, source.type, &HostPathType::name);
   if (type == std::end(kHostPathTypes)) return Error(Reason::kInvalid, source.type + " is an invalid volume type");
   struct stat st {};
-  if (::stat(source.path.c_str(), &st) != 0 && source.type.ends_with("OrCreate"))
-    return type->format == S_IFDIR ? make_directories(source.path, 0755) : write_file_atomic(source.path, "", 0644);
+  if (::stat(source.path.c_str(), &st) != 0 && source.type.ends_with("OrCreate")) {
+    if (errno != ENOENT) return errno_error("examine " + source.path, errno);
+    return type->format == S_IFDIR ? make_directories(source.path, 0755) : create_host_file(source.path);
+  }
   if ((st.st_mode & S_IFMT) == type->format) return {};
   return Error(Reason::kInvalid, "hostPath type check failed: " + source.path + " is not " + type->description);
 }

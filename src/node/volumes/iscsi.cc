@@ -1,11 +1,14 @@
 #include "node/volumes/iscsi.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 
 #include "kube/api/validate_names.h"
 #include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "lib/os/mounts.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
 #include "node/volumes/mounting.h"
@@ -176,10 +179,28 @@ Status IscsiVolumes::expand(const VolumeUse& use, int64_t bytes) {
   return fill_device(device, use, bytes);
 }
 
+// An unmount is lazy. The pod has to stay while the file system is in use, or another node would mount it too.
+Status IscsiVolumes::unmount_completely(const VolumeUse& use, const IscsiDisk& disk) const {
+  // A device that was never mounted here may be held by the host, for example by LVM.
+  const std::string mark = use.directory + ".detached";
+  if (TRY(os::has_mount_at(use.directory)) && !json::boolean(use.source, "readOnly")) (void)write_file_atomic(mark, "");
+  TRY(unmount(use.directory));
+  if (!exists(mark)) return {};
+  (void)::rmdir(use.directory.c_str());  // This detaches it in other mount namespaces.
+  const auto shares_disk = [&](const VolumeUse& other) {
+    return volume_id(other) != volume_id(use) && json::str(other.source, "iqn") == disk.target &&
+           json::integer(other.source, "lun") == disk.lun;
+  };
+  const std::string device = iscsi_device_of(disk);
+  if (!device.empty() && is_device_held(device) && std::ranges::none_of(volumes_.uses("iscsi"), shares_disk))
+    return Error(Reason::kConflict, device + " is still in use on this node. End the processes that have files on it");
+  return os::remove_file(mark);
+}
+
 Status IscsiVolumes::tear_down(const VolumeUse& use, bool last) {
   const auto disk = iscsi_disk_of(use.source);
   if (!last || !disk) return {};
-  TRY(unmount(use.directory));
+  TRY(unmount_completely(use, *disk));
   const auto shares_target = [&](const VolumeUse& other) {
     return volume_id(other) != volume_id(use) && json::str(other.source, "iqn") == disk->target;
   };

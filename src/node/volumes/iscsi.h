@@ -31,6 +31,7 @@ class IscsiVolumes final : public VolumeDriver {
   Status tear_down(const VolumeUse& use, bool last) override;
 
  private:
+  Status unmount_completely(const VolumeUse& use, const IscsiDisk& disk) const;
   Status log_in(const IscsiDisk& disk, const std::string& portal, const VolumeUse& use);
 
   const DrivenVolumes& volumes_;

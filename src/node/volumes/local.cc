@@ -99,18 +99,23 @@ Status unmount_volume(const std::string& path, const VolumeUse& use) {
 std::string identities_of(const VolumeUse& use) { return use.directory + ".given/"; }
 std::string identity_file_of(const VolumeUse& use) { return identities_of(use) + use.pod_uid + "_" + use.name; }
 
+void note_given(const VolumeUse& use, const std::string& identity) {
+  const std::string boot = os::boot_id() + " ";
+  if (!read_file(identity_file_of(use)).value_or(std::string()).starts_with(boot) &&
+      os::make_dirs(identities_of(use), 0700))
+    (void)os::write_file_atomic(identity_file_of(use), boot + identity, 0600);
+}
+
 // Whether any pod has another directory than the one that is there now.
 bool was_directory_replaced(const std::string& directory, const VolumeUse& use) {
   struct stat st {};
   if (::stat(directory.c_str(), &st) != 0) return false;
   const std::string boot = os::boot_id() + " ";
-  const std::string identity = boot + std::to_string(st.st_dev) + " " + std::to_string(st.st_ino);
-  if (!read_file(identity_file_of(use)).value_or(std::string()).starts_with(boot) &&
-      os::make_dirs(identities_of(use), 0700))
-    (void)os::write_file_atomic(identity_file_of(use), identity, 0600);
+  const std::string identity = std::to_string(st.st_dev) + " " + std::to_string(st.st_ino);
+  note_given(use, identity);
   return std::ranges::any_of(list_directory(identities_of(use)), [&](const std::string& name) {
     const std::string given = read_file(identities_of(use) + name).value_or(std::string());
-    return given.starts_with(boot) && given != identity;
+    return given.starts_with(boot) && given != boot + identity;
   });
 }
 
@@ -137,12 +142,21 @@ Result<ReadyVolume> LocalVolumes::set_up_manual(const std::string& path, const V
     return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
   if (is_block_device(path)) return use_device(path, use, state_);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
-  if (has_disk_file(path))
-    return is_mount_point(use.directory) ? ReadyVolume{use.directory, true} : mount_from_disk_file(path, use);
-  if (!has_directory(path, use))
+  if (!has_disk_file(path) && !has_directory(path, use))
     return Error(Reason::kNotFound,
                  "path " + in_quotes(path) + " does not exist, or is neither a directory nor a block device");
-  return use_directory(path, use);
+  if (!is_for_restore(use) && !is_for_backup(use)) TRY(check_not_half_restored(path));
+  const bool mounted = is_mount_point(use.directory);
+  if (mounted && !TRY(is_mounted_from(path, use))) {
+    const std::string fault = path + " was replaced or unmounted";
+    const std::string remedy = "Put it back, or copy out what its pods have written since, and delete them all";
+    mounts_.report_fault(use, fault, remedy);
+    return Error(Reason::kGone, fault + ". " + remedy);
+  }
+  if (!has_disk_file(path)) return use_directory(path, use);
+  if (!mounted) TRY(mount_from_disk_file(path, use));
+  note_given(use, "mount");
+  return ReadyVolume{use.directory, true};
 }
 
 void LocalVolumes::monitor_manual(const std::string& directory, const VolumeUse& use) {
@@ -226,7 +240,11 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
     // A PersistentVolume keeps its path when the data directory moves.
     const std::string storage = clean_path(storage_directory_of(options_));
     const bool has_moved = has_data(storage + path.substr(path.rfind('/')), use);
+    // The data would be hidden once the disk is mounted. A claim that lacks its data first has to report that.
+    const Status has_disk = os::check_fstab_mounts(folder_of_volume(path));
+    if (is_for_restore(use)) TRY(has_disk);
     TRY(guard_.check_creation(use, path, has_moved ? storage : ""));
+    TRY(has_disk);
     TRY(make(path, use));
     const bool has_source = json::find(use.volume, {"metadata", "annotations"}).contains(api::volume_snapshot::kSource);
     if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use) && !has_source)
@@ -289,7 +307,12 @@ Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
   if (last) mounts_.forget(use);
   (void)os::remove_tree(last ? clean_path(identities_of(use)) : identity_file_of(use));
   const std::string path = local_path_of(use);
-  if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
+  if (is_block_device(path)) return last ? unmount_volume(path, use) : Status();
+  if (!is_provisioned(use)) {
+    const bool is_in_the_way = !last && is_mount_point(use.directory) && list_directory(identities_of(use)).empty() &&
+                               !is_mounted_from(path, use).value_or(true);
+    return last || is_in_the_way ? unmount_volume(path, use) : Status();
+  }
   const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);
   if (intact) (void)guard_.check_files(use, path, use.directory, true);
   report_.refresh();

@@ -8,6 +8,8 @@
 #include "lib/base/log.h"
 #include "lib/base/shutdown.h"
 #include "lib/base/strings.h"
+#include "lib/os/fstab.h"
+#include "lib/os/if_present.h"
 #include "lib/os/loop_device.h"
 #include "node/common/files.h"
 #include "node/volumes/filling.h"
@@ -25,7 +27,7 @@ std::string parent_of_snapshot(const std::string& path) { return clean_path(path
 Status delete_snapshot(const std::string& path) {
   const std::string doomed = path + kUnfinishedSnapshot;
   TRY(remove_tree(doomed));
-  if (!exists(path)) return {};
+  if (!TRY(os::is_present(path))) return os::check_fstab_mounts(parent_of_snapshot(path));
   TRY(os::rename_file(path, doomed));
   TRY(os::sync_directory(parent_of_snapshot(path)));
   return remove_tree(doomed);

@@ -299,9 +299,9 @@ Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::strin
 }
 
 bool Volumes::release(const std::string& pod_uid) {
-  // They would keep the volumes' file systems mounted.
-  if (const std::string sub_paths = pod_directory(pod_uid) + "/subpaths"; exists(sub_paths))
-    (void)unmount_below(sub_paths);
+  // They would keep the volumes' file systems mounted. Removing them also detaches them in other mount namespaces.
+  if (const std::string sub_paths = pod_directory(pod_uid) + "/subpaths"; exists(sub_paths) && unmount_below(sub_paths))
+    (void)remove_tree(sub_paths);
   return !driven_ || driven_->release(pod_uid);
 }
 

@@ -51,4 +51,11 @@ for count, more in enumerate([{}, {"targetPortal": "localhost", "initiatorName":
     check(s.run("iscsi", "echo row >>/v/rows; wc -l </v/rows") == str(count), "iSCSI: the disk has its rows %s" % more)
     s.delete(PODS + "iscsi")
     check(not os.listdir("/sys/class/iscsi_session"), "iSCSI: the session ends with the pod")
+s.pod("iscsi", {"iscsi": disk})
+s.run("iscsi", "true")
+with open(s.mounted()[0].split()[4] + "/rows"):
+    s.must("DELETE", PODS + "iscsi?gracePeriodSeconds=1")
+    comes("iSCSI: an open file on the host is reported", lambda: s.told("iscsi", "FailedUnMount", "is still in use"))
+    check(not s.gone(PODS + "iscsi"), "iSCSI: and keeps the pod, so that no other node mounts the disk")
+comes("iSCSI: the pod goes once the file is closed", lambda: s.gone(PODS + "iscsi"))
 done()
