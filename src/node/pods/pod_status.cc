@@ -268,6 +268,15 @@ class StatusMaker {
     return condition(type, true, "RestartAllContainersStarted", "container exited with restart policy rule");
   }
 
+  bool has_other_containers(const Json& statuses, const char* list) const {
+    for (const Json& status : statuses)
+      for (const Json& before : json::list_of(old_, list))
+        if (json::str(before, "name") == json::str(status, "name") && json::find(status, "state").contains("running") &&
+            json::str(before, "containerID") != json::str(status, "containerID"))
+          return true;
+    return false;
+  }
+
   Json conditions(const std::string& phase, const Json& inits, const Json& apps) {
     Json all = Json::array();
     const bool final = phase == "Succeeded" || phase == "Failed";
@@ -335,6 +344,10 @@ class StatusMaker {
     }
     if (may_restart_all(in_.model)) all.push_back(restarting_condition(phase));
     all.push_back(condition("Ready", ready, reason, message));
+    // A container may have exited and restarted since the last status. That restarts the wait of minReadySeconds.
+    if (has_other_containers(apps, "containerStatuses") || has_other_containers(inits, "initContainerStatuses"))
+      for (Json* one : {&all.back(), &containers_ready})
+        if (json::str(*one, "status") == "True") (*one)["lastTransitionTime"] = format_rfc3339(in_.now);
     all.push_back(std::move(containers_ready));
     all.push_back(condition("PodScheduled", true));
     // Conditions of others, as the server has them now.
