@@ -68,6 +68,21 @@ TEST_CASE("controllers: orphaning and foreground deletion") {
   CHECK(c.list(api::kPods).empty());
 }
 
+TEST_CASE("controllers: an owner reference may name the kind in lower case") {
+  TestCluster c;
+  c.must_create(api::kConfigMaps, {{"metadata", {{"name", "owner"}}}});
+  Json dependent;
+  dependent["metadata"]["name"] = "dependent";
+  dependent["metadata"]["ownerReferences"].push_back(
+      {{"apiVersion", "v1"},
+       {"kind", "configmap"},
+       {"name", "owner"},
+       {"uid", json::str(c.get(api::kConfigMaps, "owner"), {"metadata", "uid"})}});
+  c.must_create(api::kConfigMaps, dependent);
+  REQUIRE(c.client->remove(api::kConfigMaps, "default", "owner"));
+  CHECK(c.eventually([&] { return c.get(api::kConfigMaps, "dependent").is_null(); }));
+}
+
 TEST_CASE("controllers: a change to Retain also keeps the claims of pods that were scaled away") {
   TestCluster c;
   REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));

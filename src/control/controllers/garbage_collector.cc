@@ -5,6 +5,7 @@
 
 #include "control/controllers/object_util.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 
 namespace skerry::controllers {
 namespace {
@@ -18,6 +19,15 @@ constexpr const char* kCustomKinds = "custom kinds";  // a key that is no uid
 bool is_watched(const api::Resource& row) {
   // Events are many, short-lived and own nothing.
   return row.allows(api::Verb::kWatch) && row.allows(api::Verb::kDelete) && row.gvr() != api::kEvents;
+}
+
+// As in Kubernetes, a reference may also name the kind in lower case.
+api::ResourcePtr kind_of_owner(const api::Catalog& catalog, const api::OwnerReference& owner) {
+  if (api::ResourcePtr exact = catalog.find_kind(owner.api_version, owner.kind)) return exact;
+  const auto [group, version] = api::split_api_version(owner.api_version);
+  for (api::ResourcePtr& row : catalog.of(group, version))
+    if (to_lower(row->kind) == owner.kind) return std::move(row);
+  return nullptr;
 }
 
 // The merge patch that replaces a list of the metadata, only if the object is still as `live` shows it.
@@ -224,7 +234,7 @@ Result<GarbageCollector::Judged> GarbageCollector::look_at_owners(const GcNode& 
 
 Result<OwnerState> GarbageCollector::owner_state(const GcNode& node, const api::OwnerReference& owner, bool ask_server,
                                                  bool& unknown) {
-  auto row = context_.catalog.find_kind(owner.api_version, owner.kind);
+  auto row = kind_of_owner(context_.catalog, owner);
   if (!row) {
     // Its CRD may have been deleted right after it.
     const std::lock_guard l(mutex_);
