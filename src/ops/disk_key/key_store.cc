@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -25,10 +26,13 @@ Json read_key_record(const std::string& path) {
 // os::read_file() would decrypt it.
 std::string id_in_file(const std::string& path) {
   const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (!file) return "";
-  std::string start(4096, '\0');
-  start.resize(static_cast<size_t>(std::max<ssize_t>(::read(file.get(), start.data(), start.size()), 0)));
-  return id_in(std::move(start));
+  constexpr off_t kLargestFile = 4 << 20;
+  struct stat st {};
+  if (!file || ::fstat(file.get(), &st) != 0) return "";
+  // All of it, because the checksum at its end repairs or rejects a damaged ID.
+  std::string stored(static_cast<size_t>(std::min(st.st_size, kLargestFile)), '\0');
+  stored.resize(static_cast<size_t>(std::max<ssize_t>(::read(file.get(), stored.data(), stored.size()), 0)));
+  return id_in(std::move(stored));
 }
 
 std::string id_in_files(const std::string& data_dir) {

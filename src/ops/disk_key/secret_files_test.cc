@@ -57,6 +57,13 @@ TEST_CASE("disk key: secret files") {
     CHECK(store.discard_if_unused());
     CHECK(store.id().empty());
   }
+  SUBCASE("a flipped bit in the ID of a large one does not change which key is needed") {
+    std::string stored = *sample_key().encrypt(std::string(9000, 'x'));
+    stored[stored.find(sample_key().id()) + 1] ^= 2;
+    REQUIRE(os::make_dirs(data + "/machine"));
+    std::ofstream(data + "/machine/settings.json") << stored;
+    CHECK(store.id() == sample_key().id());
+  }
   SUBCASE("a truncated one is restored from its twin") {
     std::filesystem::resize_file(path, 70);
     std::filesystem::last_write_time(path, {});
