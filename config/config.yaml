@@ -660,7 +660,7 @@
 # Directory of CNI plugin executables (default: /opt/cni/bin and /usr/lib/cni).
 #cni-bin-dir: []
 
-# Label to set on the node when it first registers. Format: KEY=VALUE
+# Label to add to the node. Format: KEY=VALUE
 #node-label: []
 
 # Taint to set on the node when it first registers. Format: KEY=VALUE:EFFECT

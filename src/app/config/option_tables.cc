@@ -376,7 +376,7 @@ const std::vector<Option> kNode = {
      "Directory of CNI configuration to use instead of the built-in pod network", "DIR"},
     {"cni-bin-dir", 0, kList, "", "Node",
      "Directory of CNI plugin executables (default: /opt/cni/bin and /usr/lib/cni)", "DIR"},
-    {"node-label", 0, kList, "", "Node", "Label to set on the node when it first registers", "KEY=VALUE"},
+    {"node-label", 0, kList, "", "Node", "Label to add to the node", "KEY=VALUE"},
     {"node-taint", 0, kList, "", "Node", "Taint to set on the node when it first registers", "KEY=VALUE:EFFECT"},
     {"autonomy", 0, kString, "", "Node",
      "What happens to this node's pods while it is unreachable: keep, evict, or a duration such as 2h; a value already "
