@@ -43,6 +43,7 @@ spec:
               message: {type: string}
               undelivered: {type: array, items: {type: string}, description: "Objects of the commit that reach no site, each with the reason."}
               notes: {type: array, items: {type: string}, description: "Selectors that match no site, and what the hub leaves to the sites to fetch or check."}
+              problem: {type: string, description: "Why the newest commit cannot be rolled out, also while an earlier one is on its way or paused."}
               revision: {type: string, description: The commit that is rolled out.}
               stableRevision: {type: string, description: The last one that has passed all waves.}
               attempt: {type: integer}

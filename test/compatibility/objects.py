@@ -46,7 +46,7 @@ UNKNOWN_TO_LAST_RELEASE = {
     "skerry.io/v1/backupschedules/": ["status.lastVerifiedBackup", "status.lastVerifiedTime", "status.verificationError",
                                       "status.damagedBackups", "status.claimsLeftOut", "status.missingBackups", "status.lostBackup",
                                       "status.deferred", "status.unreachableSince", "status.pruneError", "status.partlyDeletedBackups"],
-    "skerry.io/v1/fleets/": ["status.notes", "status.undelivered", "status.progress.roundId", "status.progress.completed",
+    "skerry.io/v1/fleets/": ["status.notes", "status.problem", "status.undelivered", "status.progress.roundId", "status.progress.completed",
                              "status.progress.restoredRevision"],
     "skerry.io/v1/networkidentities/": ["spec.serviceAccount"],
     "skerry.io/v1/sites/": ["status.causes.application", "status.causes.since", "status.claimsListed", "status.heldUntil",

@@ -83,6 +83,7 @@ void add_etcd_server_faults(Json& result, const std::vector<KnownServer>& server
 }
 
 void add_shortage(Json& result, store::Store::Stats stats, const std::vector<KnownServer>& raft_servers) {
+  if (stats.short_of_disk) result["diskFull"] = true;
   for (const KnownServer& server : raft_servers)
     if (server.leads && server.serves && server.store_limit > 0) stats.limit_bytes = server.store_limit;
   if (stats.limit_bytes <= 0 || stats.bytes_stored < stats.limit_bytes - stats.limit_bytes / 10) return;

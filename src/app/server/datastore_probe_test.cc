@@ -41,6 +41,10 @@ TEST_CASE("datastore probe: the leader's limit decides whether the store is full
   CHECK(summary(probe(16, 0)) == "The datastore is full");  // The leader is of an earlier release.
   CHECK_FALSE(alerts::evaluate_datastore(probe(64, 20), WallTime()));
   CHECK(alerts::evaluate_datastore(probe(64, 19), WallTime()));
+
+  Json on_full_disk = Json::object();
+  add_shortage(on_full_disk, {.short_of_disk = true}, {});
+  CHECK(summary(on_full_disk) == "The datastore's disk is full");
 }
 
 }  // namespace skerry::app

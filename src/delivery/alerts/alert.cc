@@ -85,6 +85,9 @@ std::optional<SiteCondition> evaluate_site(const api::Object& site) {
     if (json::boolean(certificate, "expiring"))
       expiring.push_back("Certificate " + json::str(certificate, "name") + " is valid until " + end);
   }
+  if (stale.empty())  // A schedule that has lost all its backups is not overdue yet.
+    for (const Json& cause : causes)
+      if (json::str(cause, "reason") == kBackupStale.name) stale.push_back(json::str(cause, "message"));
   if (!stale.empty()) raise(kBackupStale, join(stale, "; "));
   if (!expiring.empty()) raise(kCertificateExpiring, join(expiring, "; "));
   return condition;

@@ -62,6 +62,8 @@ TEST_CASE("alerts: a site's status raises one alert for each fault") {
   CHECK(alert_names("{state: Offline, health: Degraded}") == Texts{"SiteOffline", "SiteDegraded"});
   CHECK(alert_names("{health: Degraded, causes: [{reason: BackupStale}], backups: [{stale: true}]}") ==
         Texts{"BackupStale"});
+  CHECK(alert_names("{health: Degraded, causes: [{reason: BackupStale}], backups: [{stale: false}]}") ==
+        Texts{"BackupStale"});
   CHECK(alert_names("{health: Degraded, causes: [{reason: CertificateExpired}], certificates: [{expiring: true}]}") ==
         Texts{"SiteDegraded", "CertificateExpiring"});
 }

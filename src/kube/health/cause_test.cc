@@ -174,6 +174,19 @@ TEST_CASE("causes: a CronJob whose Job cannot be created is overdue") {
   CHECK(reasons_with("schedule: '0 11 * * *', startingDeadlineSeconds: 9, timeZone: No/Where") == "CronJobOverdue");
 }
 
+TEST_CASE("causes: a Job that has held back the runs of its CronJob for a day makes it overdue") {
+  const auto reasons_with = [](const std::string& spec, const std::string& started) {
+    const Json cron_jobs =
+        yaml("[{spec: {" + spec + "}, status: {active: [{name: a}], lastScheduleTime: '" + started + "'}}]");
+    return reasons_of(job_causes(cron_jobs, Json::array(), Json(), noon()));
+  };
+  const std::string hourly = "schedule: '0 * * * *', startingDeadlineSeconds: 9, concurrencyPolicy: ";
+  CHECK(reasons_with(hourly + "Forbid", "2029-12-31T11:00:00Z") == "CronJobOverdue");
+  CHECK(reasons_with(hourly + "Forbid", "2029-12-31T13:00:00Z").empty());
+  CHECK(reasons_with(hourly + "Allow", "2029-12-31T11:00:00Z").empty());
+  CHECK(reasons_with("schedule: '0 0 20 * *', concurrencyPolicy: Forbid", "2029-12-20T00:00:00Z").empty());
+}
+
 TEST_CASE("causes: a CronJob without a time zone is due in the cluster's") {
   const auto reasons_in = [](const std::string& zone) {
     return reasons_of(job_causes(

@@ -167,6 +167,12 @@ std::optional<Cause> datastore_cause(const Json& probe, WallTime now) {
 
 std::optional<Cause> shortage_cause(const Json& probe) {
   constexpr int64_t kRoomForOrdinaryObject = 64 << 10;
+  if (json::boolean(probe, "diskFull"))
+    return Cause{.severity = Severity::kCritical,
+                 .reason = "DatastoreFull",
+                 .kind = "Datastore",
+                 .summary = "The datastore's disk is full",
+                 .detail = "it stores no new objects until 16 MiB are free"};
   const int64_t limit = json::integer(probe, "limitBytes");
   if (limit <= 0) return std::nullopt;
   const bool is_full = json::integer(probe, "storedBytes") > limit - kRoomForOrdinaryObject;

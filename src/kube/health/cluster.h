@@ -27,7 +27,7 @@ Causes server_causes(const Json& slice, const Json& nodes);
 // of servers lacks it. With etcd, the last two are about the registered servers.
 // `witnessFault` is the error of a server that cannot use the witness. `snapshotFaults` has the messages of this
 // server's lasting failures to take or upload snapshots, by reason. `storedBytes` and `limitBytes` are there from
-// 90% of store-limit on.
+// 90% of store-limit on, and `diskFull` while the store refuses new objects for that reason.
 inline constexpr char kDatastorePath[] = "/v1-skerry/datastore";
 // Until then the severity is Unknown, because the disk may only be slow.
 inline constexpr seconds kDatastoreTimeout{10};

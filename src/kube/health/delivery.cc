@@ -43,7 +43,7 @@ std::optional<Cause> fleet_cause(const Json& fleet) {
   const std::string state = json::str(fleet, {"status", "state"}), detail = json::str(fleet, {"status", "message"});
   if (state == "Stopped")
     return cause_about(fleet, "Fleet", Severity::kCritical, reason::kRolloutStopped, "has stopped its rollout", detail);
-  if (state != "Failed") return std::nullopt;
+  if (state != "Failed" && json::str(fleet, {"status", "problem"}).empty()) return std::nullopt;
   return cause_about(fleet, "Fleet", Severity::kCritical, reason::kFleetFailed, "cannot roll out its repository",
                      detail);
 }

@@ -63,12 +63,16 @@ WallTime last_schedule_time(const Json& cron_job, WallTime now) {
 bool has_late_run(const Json& cron_job, const std::string& default_zone, WallTime now) {
   const Json& spec = json::find(cron_job, "spec");
   const auto schedule = api::CronSchedule::parse(json::str(spec, "schedule"));
-  if (!schedule || !json::find(cron_job, {"status", "active"}).empty()) return false;
+  if (!schedule) return false;
   const auto zone = TimeZone::from_name_or_rule(json::str(spec, "timeZone", default_zone));
   WallTime after = last_schedule_time(cron_job, now);
-  // Runs past their deadline are skipped on purpose. With an unknown time zone or a deadline of 0, none ever starts.
-  if (const int64_t deadline = json::integer(spec, "startingDeadlineSeconds"); deadline > 0 && zone)
+  if (!json::find(cron_job, {"status", "active"}).empty()) {
+    // A Job that holds back later runs may only be slow.
+    if (json::str(spec, "concurrencyPolicy") != "Forbid" || now < after + std::chrono::days(1)) return false;
+  } else if (const int64_t deadline = json::integer(spec, "startingDeadlineSeconds"); deadline > 0 && zone) {
+    // Runs past their deadline are skipped on purpose. With an unknown time zone or a deadline of 0, none ever starts.
     after = std::max(after, now - seconds(std::min<int64_t>(deadline, INT32_MAX)));
+  }
   const auto due = schedule->next(after, zone.value_or(TimeZone()));
   return due && now >= *due + kPodGrace;
 }

@@ -8,6 +8,7 @@
 // Belongs to whoever has the turn to write to the store.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 
@@ -49,7 +50,7 @@ class Room {
   bool is_full() const;
   // A write has failed. True: because the disk is full, and it is worth trying again with what is still admitted.
   bool make_room();
-  bool short_of_disk() const { return short_of_disk_; }
+  bool short_of_disk() const { return short_of_disk_; }  // Any thread.
   // Is there room again? `free_inside`: bytes the database can use without growing.
   void look(int64_t free_inside);
 
@@ -58,7 +59,8 @@ class Room {
 
   const std::string path_;
   const int64_t limit_;
-  bool holding_ = false, short_of_disk_ = false;
+  bool holding_ = false;
+  std::atomic<bool> short_of_disk_ = false;
 };
 
 }  // namespace skerry::store

@@ -291,7 +291,8 @@ Status SqliteStore::between_groups(std::function<Status()> run) {
     tasks_.push_back(task);
   }
   queue_changed_.notify_one();
-  task->done.wait(0);
+  // TSan does not see the load that ends the wait inside libstdc++.
+  while (task->done.load() == 0) task->done.wait(0);
   return std::move(task->result);
 }
 
@@ -321,6 +322,7 @@ Store::Stats SqliteStore::stats() const {
   s.failures = failures_;
   s.bytes_stored = stored_now_;
   s.limit_bytes = options_.limit_bytes;
+  s.short_of_disk = room_.short_of_disk();
   for (const char* suffix : {"", "-wal"}) {
     struct stat st;
     if (::stat((options_.path + suffix).c_str(), &st) == 0) s.bytes_on_disk += int64_t{st.st_blocks} * 512;

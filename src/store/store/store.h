@@ -164,8 +164,9 @@ class Store {
     uint64_t volatile_commits = 0;
     uint64_t failures = 0;
     int64_t bytes_on_disk = 0;
-    int64_t bytes_stored = 0;  // what counts against the limit
-    int64_t limit_bytes = 0;   // 0: none
+    int64_t bytes_stored = 0;    // what counts against the limit
+    int64_t limit_bytes = 0;     // 0: none
+    bool short_of_disk = false;  // It refuses new objects for that reason.
   };
   virtual Stats stats() const = 0;
 };

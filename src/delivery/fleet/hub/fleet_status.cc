@@ -85,7 +85,8 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
     const bool is_reverted = site->offer.round == plan.state.round && !site->wanted.empty() &&
                              site->wanted == site->offer.before && !site->offer.follows_site;
     reverting += is_reverted && (site->taken != site->wanted || site->health == SiteHealth::kProgressing);
-    if (!site->fault.empty() && faulty++ == 0) fault = site->name + ": " + site->fault;
+    const std::string& own_fault = site->fault.empty() && site->online ? site->offer_fault : site->fault;
+    if (!own_fault.empty() && faulty++ == 0) fault = site->name + ": " + own_fault;
   }
   Json status;
   Json& counts = status["sites"];
@@ -110,6 +111,8 @@ Json fleet_status(const Json& fleet, const WavePlan& plan, std::span<const SiteR
   else if (phase == WavePhase::kProgressing) status["state"] = "Progressing";
   else if (!trouble.empty() || faulty > 0) status["state"] = "Failed";
   else status["state"] = has_unhealthy_sites(plan, in_state[kSiteDegraded]) ? "Degraded" : "Complete";
+  if (!trouble.empty() || (faulty > 0 && phase == WavePhase::kComplete))
+    status["problem"] = short_line(trouble.empty() ? fault : trouble, 500);
   std::string message = plan.message;
   if (status["state"] == "Degraded") message = "all waves have finished, but some sites are not healthy";
   else if (status["state"] == "Complete" && !delivery.undelivered.empty()) message = "all waves have finished";

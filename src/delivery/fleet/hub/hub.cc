@@ -326,6 +326,7 @@ Result<client::Outcome> RunningHub::run_planner(const client::Key& key) {
     const std::string problem = followed ? trouble(fleet) : followed.error().message;
     const bool is_checking = problem.empty() && (!taken_.pending.empty() || json::str(status, "revision").empty());
     Json failed = status;
+    if (is_checking && failed.is_object()) failed.erase("problem");
     failed["state"] = is_checking ? "Progressing" : "Failed";
     failed["message"] = is_checking ? "fetching the repository and what it refers to" : problem;
     TRY(write_status_without_plan(*object, std::move(failed)));

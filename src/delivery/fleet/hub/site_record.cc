@@ -145,6 +145,7 @@ Json SiteRecord::status() const {
       causes.insert(behind, json::object_of("severity", "Warning", "reason", reason, "message", text));
     }
     message = !fault.empty()                              ? short_line(fault, 500)
+              : !offer_fault.empty()                      ? offer_fault
               : paused && !degraded && hub_faults.empty() ? "paused at the hub"
                                                           : gist_of_report(status);
     status["revisionHealth"] = json::str(status, "health");

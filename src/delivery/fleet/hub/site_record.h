@@ -32,6 +32,7 @@ struct SiteRecord : WaveSite {
   bool keeps_labels = false;
   // What the hub itself has found, by reason. It makes the site Degraded, but stops no rollout.
   std::map<std::string, std::string> hub_faults{};
+  std::string offer_fault{};  // why `offer` cannot be sent; `fault` is about the newest commit
   std::string uid{}, key_hash{};
   std::string confirmed{};  // a tree that may remove any number of applications
   bool revoked = false, paused = false;

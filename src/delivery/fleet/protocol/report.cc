@@ -1,6 +1,8 @@
 #include "delivery/fleet/protocol/report.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "kube/health/cause.h"
 #include "lib/base/clock.h"
@@ -61,6 +63,26 @@ void copy_reported_cause(const Json& from, Json& to) {
   copy_report_texts(from, to, {"message"}, kReportedCauseText);
   for (const std::string& line : json::strings(json::find(from, "log")))
     if (json::find(to, "log").size() < kReportedLogLines) to["log"].push_back(short_line(line, kReportedLogLine));
+}
+
+// Of too many, one of each reason is preferred, and one that is Unknown. The hub's alerts depend on those.
+void copy_reported_causes(const Json& from, Json& to) {
+  const Json& causes = json::list_of(from, "causes");
+  std::set<size_t> chosen;
+  const auto choose = [&](const auto& is_wanted) {
+    for (size_t i = 0; i < causes.size() && chosen.size() < kReportedCauses; ++i)
+      if (is_wanted(causes[i])) chosen.insert(i);
+  };
+  bool has_unknown = false;
+  choose([&](const Json& cause) {
+    return health::severity_of(cause) == health::Severity::kUnknown && !std::exchange(has_unknown, true);
+  });
+  std::set<std::string> reasons;
+  choose([&](const Json& cause) {
+    return health::is_fault(health::severity_of(cause)) && reasons.insert(json::str(cause, "reason")).second;
+  });
+  choose([](const Json&) { return true; });
+  for (const size_t i : chosen) copy_reported_cause(causes[i], to["causes"].emplace_back(Json::object()));
 }
 
 void copy_reported_backup(const Json& from, Json& to) {
@@ -137,7 +159,7 @@ Json bounded_report(const Json& said) {
   copy_report_list(said, report, "backups", kReportedBackups, copy_reported_backup);
   copy_report_list(said, report, "namespacesWithoutBackups", kReportedNamespaces, copy_reported_name);
   copy_report_list(said, report, "certificates", kReportedCertificates, copy_reported_certificate);
-  copy_report_list(said, report, "causes", kReportedCauses, copy_reported_cause);
+  copy_reported_causes(said, report);
   const size_t left_out = json::list_of(said, "causes").size() - json::list_of(report, "causes").size();
   if (const int64_t more = report_count(said, "moreCauses") + static_cast<int64_t>(left_out); more > 0)
     report["moreCauses"] = std::min<int64_t>(more, 1000000);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "kube/health/delivery.h"
 
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/gitops/applications/names.h"
@@ -34,7 +35,22 @@ Cause application_cause(const std::string& ns, const std::string& name, std::str
 seconds CauseTimer::report_delay(const Cause& cause) {
   if (!cause.may_be_brief) return seconds(0);
   // After a reboot every pod is unready for as long as it takes to start.
-  return seconds(cause.reason == health::reason::kNotReady ? 300 : 30);
+  if (cause.reason == health::reason::kNotReady) return seconds(300);
+  // An Application may be waiting for a chain of others.
+  return seconds(cause.reason == "ApplicationNotReady" ? 900 : 30);
+}
+
+std::optional<Cause> waiting_cause(const Json& application) {
+  std::optional<Cause> cause = health::reconcile_cause("Application", application);
+  if (cause) cause->since.reset();  // It may have been unready for another reason before, such as a suspension.
+  return cause;
+}
+
+bool is_more_pressing(const Cause& cause, const Cause& other) {
+  const auto rank = [](const Cause& one) {
+    return std::pair(one.severity, one.may_be_brief ? one.since.value_or(WallTime::max()) : WallTime::min());
+  };
+  return rank(cause) < rank(other);
 }
 
 std::optional<WallTime> CauseTimer::update(Causes& causes, WallTime now) {

@@ -21,6 +21,12 @@ std::string reported_application_name(const std::string& ns, const std::string& 
 Cause application_cause(const std::string& ns, const std::string& name, std::string_view state,
                         const std::string& phase, const std::string& message);
 
+// Of a local Application that waits for its Source or a dependency.
+std::optional<Cause> waiting_cause(const Json& application);
+
+// Whether it is graver than `other`, or would be reported earlier.
+bool is_more_pressing(const Cause& cause, const Cause& other);
+
 // Keeps the start time of each cause while it lasts, and delays the causes that may be brief.
 class CauseTimer {
  public:

@@ -218,9 +218,10 @@ std::optional<HealthMonitor::KnownFault> HealthMonitor::steady_fault(const std::
 
 void HealthMonitor::assess_pods(const std::set<std::string>& unreachable_nodes, Assessment& out) {
   int total = 0, ready = 0;
-  size_t with_logs = 0;
   std::map<std::string, KnownFault> faults;
-  std::set<std::string> reported;  // one pod stands for the replicas that have the same fault
+  // One pod stands for the replicas that have the same fault.
+  std::vector<api::ObjectPtr> reported;
+  std::map<std::string, size_t> place_of_fault;
   for (const api::ObjectPtr& object : pods_.all()) {
     const api::Meta& meta = object->meta();
     const bool node_is_down = !unreachable_nodes.empty() && unreachable_nodes.contains(api::node_of_pod(*object));
@@ -238,14 +239,20 @@ void HealthMonitor::assess_pods(const std::set<std::string>& unreachable_nodes, 
     }
     auto steady = steady_fault(meta.uid, pod, verdict);
     if (!steady || steady->cause.reason == health::reason::kVolumeUnavailable) continue;  // Its claim reports that.
-    KnownFault& fault = faults[meta.uid] = std::move(*steady);
-    Cause& cause = fault.cause;
+    const Cause& cause = (faults[meta.uid] = std::move(*steady)).cause;
     add_trouble(out, cause, context_.clock.now());
-    if (!reported.insert((meta.controller() ? meta.controller()->uid : meta.uid) + cause.reason).second) continue;
-
-    const bool has_log = health::reason::is_crash(cause.reason) || cause.reason == health::reason::kFailed;
-    if (has_log && with_logs++ < kPodsWithLogs) add_log(*object, fault, out);
-    out.causes.push_back(cause);
+    const auto [place, is_first] = place_of_fault.try_emplace(
+        (meta.controller() ? meta.controller()->uid : meta.uid) + cause.reason, reported.size());
+    if (is_first) reported.push_back(object);
+    else if (is_more_pressing(cause, faults.at(reported[place->second]->meta().uid).cause))
+      reported[place->second] = object;
+  }
+  size_t with_logs = 0;
+  for (const api::ObjectPtr& pod : reported) {
+    KnownFault& fault = faults.at(pod->meta().uid);
+    const bool has_log = health::reason::is_crash(fault.cause.reason) || fault.cause.reason == health::reason::kFailed;
+    if (has_log && with_logs++ < kPodsWithLogs) add_log(*pod, fault, out);
+    out.causes.push_back(fault.cause);
   }
   pod_faults_ = std::move(faults);
   out.fields["pods"]["total"] = total;
@@ -283,8 +290,8 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
         cause && (cause->severity == Severity::kUnknown || cause->reason == "SubmoduleLeftOut"))
       add_cause(out, std::move(cause));
     if (meta.ns == gitops::kAdministratorsNamespace && api::find_label(meta.labels, kFromHub) != nullptr) continue;
-    if (const std::string why = json::str(api::find_condition(application, "Ready"), "reason");
-        why == "Suspended" || why == "SyncRequired")
+    const std::string why = json::str(api::find_condition(application, "Ready"), "reason");
+    if (why == "Suspended" || why == "SyncRequired")
       add_cause(out, health::cause_about(application, "Application", Severity::kInfo, "ApplicationNotApplied",
                                          why == "Suspended" ? "is suspended" : "waits for a manual sync"));
     if (judged.contains(object->key())) continue;
@@ -292,6 +299,7 @@ void HealthMonitor::assess_local_applications(Assessment& out) {
     if (application_verdict(application, json::str(status, "revision")) == kSiteDegraded)
       out.causes.push_back(application_cause(meta.ns, meta.name, kSiteDegraded, json::str(status, "phase"),
                                              json::str(status, "message")));
+    else if (why == "SourceNotReady" || why == "DependencyNotReady") add_cause(out, waiting_cause(application));
   }
 }
 

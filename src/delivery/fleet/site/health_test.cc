@@ -28,6 +28,42 @@ TEST_CASE("cause timer: a cause keeps its start time, and one that may be brief 
   CHECK((causes[0].since == noon()));
 }
 
+TEST_CASE("causes: a replica whose fault is new or mild does not stand for one whose fault is due") {
+  const Cause old{.since = noon() - 3h, .may_be_brief = true}, recent{.since = noon(), .may_be_brief = true};
+  CHECK(is_more_pressing(old, recent));
+  CHECK_FALSE(is_more_pressing(recent, old));
+  CHECK(is_more_pressing(recent, {.severity = health::Severity::kInfo, .since = noon() - 3h}));
+  CHECK_FALSE(is_more_pressing({.since = noon() - 3h}, {.since = noon()}));  // Those of a crash loop keep changing.
+}
+
+TEST_CASE("causes: a local Application is reported once it has waited for 15 minutes") {
+  const Json application = yaml(
+      "{metadata: {name: till}, status: {conditions: [{type: Ready, status: 'False', reason: SourceNotReady, "
+      "lastTransitionTime: '2029-01-01T00:00:00Z'}]}}");
+  CauseTimer timer;
+  const auto reported_at = [&](WallTime now) {
+    Causes causes{waiting_cause(application).value_or(Cause())};
+    timer.update(causes, now);
+    return causes.empty() ? "" : causes[0].reason;
+  };
+  CHECK(reported_at(noon()).empty());
+  CHECK(reported_at(noon() + 14min).empty());
+  CHECK(reported_at(noon() + 15min) == "ApplicationNotReady");
+}
+
+TEST_CASE("report: many causes with one reason leave room for the others") {
+  Json said;
+  for (int i = 0; i < 6; ++i) said["causes"].push_back(yaml("{severity: Warning, reason: BackupStale}"));
+  said["causes"].push_back(yaml("{severity: Warning, reason: VolumeDegraded}"));
+  said["causes"].push_back(yaml("{severity: Unknown, reason: NotChecked}"));
+  said["causes"].push_back(yaml("{severity: Info, reason: ImagePulling}"));
+  const Json report = bounded_report(said);
+  std::string reasons;
+  for (const Json& cause : json::list_of(report, "causes")) reasons += json::str(cause, "reason") + " ";
+  CHECK(reasons == "BackupStale BackupStale BackupStale VolumeDegraded NotChecked ");
+  CHECK(json::integer(report, "moreCauses") == 4);
+}
+
 TEST_CASE("report watchdog: a hung datastore degrades the last report, and a stale report is unknown") {
   struct SetClock final : Clock {
     WallTime now() const override { return noon() + passed; }

@@ -8,7 +8,7 @@ from datetime import datetime
 from e2e.delivery.alerts.receivers import RECEIVERS, Alertmanager, Webhook, receiver
 from e2e.delivery.fleet.fleet import Hub, config_map
 from e2e.delivery.fleet.simulated import Simulated, trust
-from lib import check, done
+from lib import SKERRY, check, done, sh
 
 NORTH = ["north-1", "north-2", "north-3"]
 QUICK = {"groupWait": "1s", "groupInterval": "1s"}
@@ -143,6 +143,10 @@ receiver_is("typo", "Ready", "matches no site")
 hub.push({"fleet.yaml": "applications: 7"})
 hub.until("a Failed Fleet is sent with its cause", lambda: hub.revision in json.dumps(chat.about("FleetFailed")) and at_alertmanager("FleetFailed"))
 check(has_metric("skerry_fleet_failed 1") and has_metric("skerry_fleet_rollout_stopped 0"), "and is a metric")
+hub.do("pause")
+hub.until("the Fleet is paused", lambda: hub.status()["state"] == "Paused")
+check("problem" in hub.status() and "RolloutFailed" in sh(SKERRY, "status", "-o", "json", *hub.own, check=False).stdout, "a pause does not hide that")
+hub.do("resume")
 hub.push({"fleet.yaml": LAYOUT, "menu/a.yaml": config_map("menu", "two")})
 hub.until("a valid commit resolves it", lambda: chat.about("FleetFailed")[-1]["status"] == "resolved")
 hub.reaches("Progressing")
