@@ -82,17 +82,19 @@ Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const
   backup::SnapshotSettings keep = TRY(snapshot_settings(options));
   const backup::SnapshotFile store = snapshots.of_store();
   const std::string& cluster = store.cluster;
-  const int64_t revision = store.revision > 0 ? store.revision : INT64_MAX;  // That of an etcd is not known here.
+  const auto revision_for = [&](const backup::SnapshotFiles& files) {  // That of an etcd is not known here.
+    return store.revision > 0 ? store.revision : backup::revision_of_last_taken(files, cluster);
+  };
   if (keep.here.count == 0 || cluster.empty())
     return Error(Reason::kBadRequest,
                  "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
                  "delete` instead");
   for (const std::string& saved_kind : saved_kinds) {
     keep.here.saved_kind = keep.in_bucket.saved_kind = saved_kind;
-    TRY(snapshots.folder().prune(cluster, revision, keep.here));
+    TRY(snapshots.folder().prune(cluster, revision_for(snapshots.folder().list()), keep.here));
     if (bucket) {
-      const backup::SnapshotFiles there =
-          backup::up_to_revision(TRY(backup::list_snapshots(*bucket, cluster)), revision);
+      const backup::SnapshotFiles listed = TRY(backup::list_snapshots(*bucket, cluster));
+      const backup::SnapshotFiles there = backup::up_to_revision(listed, revision_for(listed));
       TRY(backup::prune_bucket(*bucket, snapshots.folder(), there,
                                backup::superfluous(there, cluster, keep.in_bucket, now)));
     }
@@ -101,12 +103,15 @@ Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const
 }
 
 Status salvage_snapshot(const Snapshots& snapshots) {
-  auto [file, saved] = TRY(snapshots.salvage());
+  const auto [file, saved, key_fault] = TRY(snapshots.salvage());
   std::cout << "saved " << saved.saved.objects << " entries as " << file.name << "\n";
   if (!saved.lost.empty()) std::cout << "missing, or as they were before their last change:\n";
   for (size_t i = 0; i < saved.lost.size() && i < kNamesShown; ++i) std::cout << "  " << saved.lost[i] << "\n";
   if (saved.lost.size() > kNamesShown) std::cout << "  and " << saved.lost.size() - kNamesShown << " more\n";
   if (saved.incomplete) std::cout << "there may be more that is missing: not all names could be read\n";
+  if (!key_fault.empty())
+    std::cout << "it lacks keys of the cluster, so keep the server's directory and its other snapshots: " << key_fault
+              << "\n";
   std::cout << "to restore it: skerry snapshot restore " << file.name << "\n";
   return {};
 }

@@ -1,10 +1,13 @@
 #include "control/cluster/restored_volumes.h"
 
+#include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "control/cluster/restored_hub.h"
 #include "kube/api/local_path.h"
+#include "kube/api/object.h"
 #include "kube/api/replication_reports.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/restore_request.h"
@@ -25,6 +28,47 @@ std::string lost_writes_note(const Layout& layout) { return layout.server_dir() 
 void cancel_volume_deletion(Json& volume) {
   if (!api::local_path::node_of(volume).empty() && api::local_path::is_to_be_deleted(volume))
     volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+}
+
+// The UIDs of each readable object's owners, by its own.
+using OwnerGraph = std::map<std::string, std::vector<std::string>>;
+
+Result<OwnerGraph> read_owner_graph(store::Store& store) {
+  constexpr size_t kKeysAtOnce = 100;
+  OwnerGraph graph;
+  for (std::string after;;) {
+    const store::Page page = TRY(store.read("/registry/", after, kKeysAtOnce));
+    for (const store::Value& entry : page.values) {
+      after = entry.key;
+      if (!entry.value) continue;
+      const auto object = api::Object::from_bytes(entry.value);
+      if (!object) continue;
+      std::vector<std::string>& owners = graph[(*object)->meta().uid];
+      for (const api::OwnerReference& owner : (*object)->meta().owners) owners.push_back(owner.uid);
+    }
+    if (!page.more) return graph;
+  }
+}
+
+bool exists_with_all_owners(const OwnerGraph& graph, const std::string& uid) {
+  std::set<std::string> seen;
+  for (std::vector<std::string> left{uid}; !left.empty();) {
+    const auto found = graph.find(left.back());
+    left.pop_back();
+    if (found == graph.end()) return false;
+    if (seen.insert(found->first).second) left.insert(left.end(), found->second.begin(), found->second.end());
+  }
+  return true;
+}
+
+// A salvaged store may have lost a claim or one of its owners, and the volume would then be deleted.
+Status retain_volumes_of_lost_claims(store::Store& store) {
+  const OwnerGraph graph = TRY(read_owner_graph(store));
+  return backup::change_objects(store, "persistentvolumes/", [&](Json& volume) {
+    const std::string claim = json::str(volume, {"spec", "claimRef", "uid"});
+    if (!claim.empty() && json::str(volume, {"status", "phase"}) != "Released" && !exists_with_all_owners(graph, claim))
+      volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+  });
 }
 
 // The restore may have ended long ago. Its claims are then still marked, so a repetition would not save them first.
@@ -92,6 +136,7 @@ Status mark_restored_volumes(const Layout& layout, store::Store& store, const Cl
     Status marked = store.barrier();
     if (marked) marked = mark_synchronous_volumes(store, clock);
     if (marked) marked = backup::change_objects(store, "persistentvolumes/", cancel_volume_deletion);
+    if (marked) marked = retain_volumes_of_lost_claims(store);
     if (marked) marked = backup::change_objects(store, "backupschedules.skerry.io/", cancel_overwrite);
     if (marked) marked = mark_restored_hub(layout, store, clock, snapshot);
     if (marked && in_store) marked = remove_restore_note(store);

@@ -57,8 +57,9 @@ Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
   files.erase(open, files.end());
   SystemRandom random;
   const std::vector<std::string> secrets = snapshot_secrets(layout_, options_.token);
-  if (secrets.empty()) return Error(Reason::kNotFound, "the token file is missing: " + layout_.token_file());
   const std::string& passphrase = options_.snapshots.passphrase;
+  if (secrets.empty() && passphrase.empty())
+    return Error(Reason::kNotFound, "the token file is missing: " + layout_.token_file());
   files = TRY(seal_files(std::move(files), passphrase.empty() ? secrets[0] : passphrase, random));
   files.insert(files.end(), known.begin(), known.end());
   return files;
@@ -91,20 +92,27 @@ Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
   });
 }
 
-Result<std::pair<backup::SnapshotFile, store::Salvaged>> Snapshots::salvage() const {
+Result<Snapshots::Salvage> Snapshots::salvage() const {
   // Of what is encrypted its checksum tells.
-  const auto readable = [](std::string_view key, std::string_view value) {
+  bool has_encrypted = false;
+  const auto readable = [&](std::string_view key, std::string_view value) {
+    has_encrypted = has_encrypted || crypt::Keyring::is_sealed(value);
     return !starts_with(key, "/registry/") || crypt::Keyring::is_sealed(value) ||
            api::Object::from_bytes(make_bytes(std::string(value))).has_value();
   };
-  store::Salvaged saved;
+  const Result<Files> files = files_of_cluster(UnreadableKeys::kOmit);
+  const Result<Files> all = files ? read_cluster_keys(layout_, UnreadableKeys::kFail) : files;
+  Salvage salvage;
+  if (const Status whole = all ? check_cluster_keys(*all) : all.error(); !whole)
+    salvage.key_fault = whole.error().message;
   const auto write = [&](const std::string& to) -> Status {
-    saved = TRY(store::salvage_store(state_file(layout_), to, files_of_cluster(UnreadableKeys::kOmit).value_or(Files()),
-                                     readable));
+    salvage.saved = TRY(store::salvage_store(state_file(layout_), to, files.value_or(Files()), readable));
     return {};
   };
-  backup::SnapshotFile file = TRY(folder_.add("salvaged", write));
-  return std::make_pair(std::move(file), std::move(saved));
+  salvage.file = TRY(folder_.add("salvaged", write));
+  if (salvage.key_fault.empty() && has_encrypted && !encrypts())
+    salvage.key_fault = encryption_file(layout_) + " is missing";
+  return salvage;
 }
 
 void Snapshots::before_upgrade(const std::string& build) const {

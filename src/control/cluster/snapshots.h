@@ -28,7 +28,12 @@ class Snapshots {
 
   // `kind` begins the name.
   Result<backup::SnapshotFile> save(const std::string& kind) const;
-  Result<std::pair<backup::SnapshotFile, store::Salvaged>> salvage() const;
+  struct Salvage {
+    backup::SnapshotFile file{};
+    store::Salvaged saved{};
+    std::string key_fault{};  // why it lacks some or all of the cluster's keys; empty if it has them
+  };
+  Result<Salvage> salvage() const;
 
   struct Wish {
     std::string name{};    // a path, or as backup::choose_snapshot() takes it

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <utility>
 
 #include "lib/base/strings.h"
 
@@ -30,6 +31,18 @@ SnapshotFiles series_of(const SnapshotFiles& files, const std::string& cluster, 
                        found, [&](auto& o) { return std::tie(o.revision, o.name) < std::tie(f.revision, f.name); }),
                    f);
   return found;
+}
+
+// The time that may have passed only on a clock that has jumped ahead. `series` has the newest first.
+WallTime::duration doubtful_time(const SnapshotFiles& series, WallTime now) {
+  constexpr std::chrono::days kLongestTrustedGap{45};  // A monthly schedule has shorter ones.
+  WallTime::duration sum{};
+  for (const SnapshotFile& file : series) {
+    if (file.name.starts_with("upgrade-")) continue;  // It outlives the snapshots that followed it.
+    const WallTime::duration gap = std::exchange(now, file.taken) - file.taken;
+    if (std::chrono::abs(gap) > kLongestTrustedGap) sum += gap;
+  }
+  return std::max(sum, {});
 }
 
 bool has_name(const SnapshotFiles& files, const std::string& name) {
@@ -82,10 +95,21 @@ SnapshotFiles up_to_revision(SnapshotFiles files, int64_t revision) {
   return files;
 }
 
+int64_t revision_of_last_taken(const SnapshotFiles& files, const std::string& cluster) {
+  const SnapshotFile* last = nullptr;
+  for (const SnapshotFile& file : files)
+    if (file.cluster == cluster &&
+        (last == nullptr || std::tie(file.taken, file.revision) > std::tie(last->taken, last->revision)))
+      last = &file;
+  return last != nullptr ? last->revision : 0;
+}
+
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now) {
   SnapshotFiles gone;
   size_t place = 0, upgrades = 0, regular = 0;
-  for (const SnapshotFile& f : series_of(files, cluster, keep.saved_kind)) {
+  const SnapshotFiles series = series_of(files, cluster, keep.saved_kind);
+  now -= doubtful_time(series, now);
+  for (const SnapshotFile& f : series) {
     // Each server takes one before its upgrade, and all share a bucket: these must not push out the days before.
     const bool has_room =
         f.name.starts_with("upgrade-") ? upgrades++ == 0 || place < keep.count : regular++ < keep.count;

@@ -39,6 +39,8 @@ std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name);
 // Without those that are ahead of the store. They were taken before an older store was put back, so they neither
 // expire nor take the place of others.
 SnapshotFiles up_to_revision(SnapshotFiles files, int64_t revision);
+// It stands in for the store's revision where that is unknown. 0 if the cluster has no snapshot.
+int64_t revision_of_last_taken(const SnapshotFiles& files, const std::string& cluster);
 
 struct Retention {
   size_t count = 0;
@@ -46,7 +48,8 @@ struct Retention {
   std::string saved_kind{};  // If set, it applies to the snapshots that were saved so, instead of the automatic ones.
 };
 // The cluster's automatic ones that are too many or too old. The newest is never too old, and the last from before an
-// upgrade never one too many: it is the way back. Those from before upgrades take no other's place.
+// upgrade never one too many: it is the way back. Those from before upgrades take no other's place. A gap of
+// more than 45 days between snapshots does not count as age, because the clock may have jumped.
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now);
 // The automatic ones of `here` that the bucket lacks and would keep, the newest first.
 SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,

@@ -51,6 +51,35 @@ TEST_CASE("snapshots: a cluster's oldest automatic ones go; what somebody saved 
   CHECK(brief(superfluous(files, "one", {5, day}, hour(900))) == "upgrade@20 daily@10");  // never the newest
 }
 
+TEST_CASE("snapshots: a clock that jumps ahead does not make them too old") {
+  constexpr int64_t kDay = 24, kJump = 3650 * kDay;
+  const Retention week{.count = 30, .age = std::chrono::days(7)};
+  SnapshotFiles files = {automatic("daily", 1, kDay), automatic("daily", 2, 2 * kDay),
+                         automatic("upgrade", 3, 3 * kDay)};
+  CHECK(brief(superfluous(files, "one", week, hour(kJump))) == "");
+  files.push_back(automatic("daily", 4, kJump));
+  CHECK(brief(superfluous(files, "one", week, hour(kJump))) == "");
+  CHECK(brief(superfluous(files, "one", week, hour(kJump + 6 * kDay + 1))) == "daily@1");  // They still grow older.
+
+  files.push_back(automatic("daily", 5, 4 * kDay));  // The clock has been corrected.
+  CHECK(brief(superfluous(files, "one", week, hour(10 * kDay + 1))) == "daily@1");
+  files.erase(files.begin(), files.begin() + 3);
+  files.push_back(automatic("daily", 6, 5 * kDay));
+  CHECK(brief(superfluous(files, "one", week, hour(6 * kDay))) == "");
+}
+
+TEST_CASE("snapshots: the last one from before an upgrade expires long after those that followed it") {
+  const SnapshotFiles files = {automatic("upgrade", 1, 0), automatic("daily", 2, 2400), automatic("daily", 3, 2424)};
+  CHECK(brief(superfluous(files, "one", {.count = 2, .age = std::chrono::days(90)}, hour(2425))) == "upgrade@1");
+}
+
+TEST_CASE("snapshots: without the store's revision, those from before an older etcd was put back displace no others") {
+  const SnapshotFiles files = {automatic("daily", 900, 1), automatic("daily", 901, 2), automatic("daily", 10, 3),
+                               automatic("daily", 11, 4),  automatic("daily", 12, 5),  automatic("daily", 5, 6, "two")};
+  const SnapshotFiles counted = up_to_revision(files, revision_of_last_taken(files, "one"));
+  CHECK(brief(superfluous(counted, "one", {2}, hour(7))) == "daily@10");
+}
+
 TEST_CASE("snapshots: one that a user saves stays, even if its name starts like an automatic one") {
   const SnapshotFiles files = {
       taken("upgrade-to-v2-20260101T000000Z-r10", 10, 1),    taken("daily-export-20260102T000000Z-r20", 20, 2),

@@ -179,6 +179,34 @@ TEST_CASE("store: what can be read of a damaged store is saved, what was lost is
   }
 }
 
+TEST_CASE("store: the rows of a truncated store are salvaged") {
+  Place place;
+  {
+    auto store = try_open(place.db());
+    REQUIRE(store);
+    for (int i = 0; i < 400; ++i) REQUIRE(write(**store, "/c" + std::to_string(i), 2000));
+  }
+  fs::resize_file(place.db(), fs::file_size(place.db()) / 4096 * 3 / 4 * 4096);
+  const auto salvaged =
+      salvage_store(place.db(), place.path + "/saved.db", {}, [](std::string_view, std::string_view) { return true; });
+  REQUIRE_MESSAGE(salvaged, (salvaged ? "" : salvaged.error().message));
+  CHECK(salvaged->saved.objects >= 200);
+  CHECK((salvaged->incomplete || !salvaged->lost.empty()));
+}
+
+TEST_CASE("store: a restore keeps the log of a lost store apart from the store that an earlier restore replaced") {
+  Place place;
+  const std::string saved = place.path + "/saved.db";
+  { REQUIRE(write(**try_open(place.db()), "/a", 100)); }
+  REQUIRE(save_snapshot(place.db(), saved, {}));
+  fs::copy_file(saved, place.db() + "-old");
+  fs::remove(place.db());
+  std::ofstream(place.db() + "-wal") << "newest writes";
+  REQUIRE(restore_snapshot(saved, place.db()));
+  CHECK_FALSE(fs::exists(place.db() + "-old-wal"));
+  CHECK(fs::file_size(place.db() + "-wal-old") == 13);
+}
+
 TEST_CASE("store: a value that is not what was written is noticed, and named when the rest is saved") {
   Place place;
   {

@@ -109,6 +109,8 @@ Status keep_as_old(const std::string& path, const std::string& old) {
       TRY(sync_file(old));
     }
   }
+  // A log whose store is lost does not belong to `old`, which is an earlier store.
+  if (!has_store) TRY(os::set_aside(path + "-wal"));
   // If the log was moved already, the one that is here was created by a reader and is empty.
   if (!TRY(os::is_present(old + "-wal")) && std::rename((path + "-wal").c_str(), (old + "-wal").c_str()) != 0 &&
       errno != ENOENT)
@@ -353,11 +355,13 @@ Result<Salvaged> salvage_store(const std::string& path, const std::string& to, c
   Salvaged salvaged;
   salvaged.saved = TRY(make_snapshot(to, files, [&](const std::string& draft) -> Status {
     auto from = TRY(Database::open(path, SQLITE_OPEN_READONLY));
+    (void)from.run("PRAGMA writable_schema=ON");  // Otherwise SQLite reads nothing of a truncated file.
     auto out = TRY(Database::open(draft, SQLITE_OPEN_READWRITE));
     TRY(out.run("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; " + schema()));
     salvaged = TRY(Salvager(from, out, readable).run());
-    if (TRY(out.number("SELECT count(*) FROM log")) == 0) return internal_error("no data can be read from " + path);
-    return {};
+    if (TRY(out.number("SELECT count(*) FROM log")) > 0) return {};
+    const Result<int64_t> rows = from.number("SELECT count(*) FROM log");
+    return internal_error("no data can be read from " + path + (rows ? "" : ": " + rows.error().message));
   }));
   return salvaged;
 }
