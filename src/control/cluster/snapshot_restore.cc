@@ -23,6 +23,7 @@
 #include "lib/archive/stream.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/checked_file.h"
 #include "lib/os/files.h"
 #include "lib/os/if_present.h"
 #include "store/snapshots/new_identity.h"
@@ -154,7 +155,8 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
     settings.cipher = cipher.get();
     TRY(os::rename_file(draft, settings.path));
     const auto copy = TRY(store::open_sqlite_store(settings, clock_));
-    TRY(backup::give_new_identity(*copy, identity));
+    const std::string site_key = os::read_checked(layout_.server_dir() + "/site/key").value_or("");
+    TRY(backup::give_new_identity(*copy, identity, trim(site_key)));
     TRY(copy->snapshot(draft));
   }
   auth::PkiOptions pki;

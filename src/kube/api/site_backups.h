@@ -2,6 +2,8 @@
 #pragma once
 
 #include "kube/api/gvr.h"
+#include "lib/crypto/sha256.h"
+#include "lib/json/json.h"
 
 namespace skerry::api::site_backups {
 
@@ -14,5 +16,16 @@ inline constexpr char kNamespacesMap[] = "site-backups";
 inline constexpr char kDiscoveredMap[] = "site-backups-found", kDiscoveryPending[] = "_pending";
 // The name and label of a suspended BackupSchedule that restores such a namespace before its own has been applied.
 inline constexpr char kTemporaryName[] = "skerry-restore", kTemporaryLabel[] = "skerry.io/temporary";
+
+// An annotation of the namespace kube-system, from a restore with a new identity until a hub accepts the cluster with a
+// new site key. Until then it may be a copy that runs beside the site whose name it has. The value is key_digest() of
+// the key that was on the disk, if any.
+inline constexpr char kNewIdentity[] = "skerry.io/new-identity";
+inline std::string key_digest(std::string_view site_key) {
+  return crypt::sha256_hex("new identity " + std::string(site_key)).substr(0, 16);
+}
+inline bool has_unconfirmed_identity(const Json& system) {
+  return json::find(system, {"metadata", "annotations"}).contains(kNewIdentity);
+}
 
 }  // namespace skerry::api::site_backups

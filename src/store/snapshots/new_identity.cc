@@ -1,6 +1,7 @@
 #include "store/snapshots/new_identity.h"
 
 #include "kube/api/pod_certificates.h"
+#include "kube/api/site_backups.h"
 #include "kube/auth/k3s_password.h"
 #include "kube/auth/limited_token.h"
 #include "kube/auth/pki.h"
@@ -50,7 +51,7 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
   }
 }
 
-Status give_new_identity(store::Store& store, const std::string& identity) {
+Status give_new_identity(store::Store& store, const std::string& identity, std::string_view site_key) {
   for (const char* prefix : kOfOldMachines) TRY(change_objects(store, prefix, [](Json& object) { object = nullptr; }));
   TRY(change_objects(store, "secrets/", [](Json& secret) {
     const std::string type = json::str(secret, "type");
@@ -59,12 +60,14 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
     if (json::str(secret, {"metadata", "namespace"}) == "kube-system" && is_credential_of_old_cluster(type, name))
       secret = nullptr;
   }));
-  // Otherwise a copy would write to the site's scheduled backups, and prune them.
+  // A copy without the site's settings would otherwise take the site's name from it.
   TRY(change_objects(store, "configmaps/kube-system/site-status", [](Json& map) {
     if (json::str(map, {"metadata", "name"}) == "site-status") map = nullptr;
   }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
-    if (json::str(object, {"metadata", "name"}) == "kube-system") object["metadata"]["uid"] = identity;
+    if (json::str(object, {"metadata", "name"}) != "kube-system") return;
+    object["metadata"]["uid"] = identity;
+    object["metadata"]["annotations"][api::site_backups::kNewIdentity] = api::site_backups::key_digest(site_key);
   });
 }
 

@@ -10,7 +10,7 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kStatusWriters = 6;
-constexpr size_t kLongestRevision = 64;
+constexpr size_t kLongestRevision = 64, kLongestOfferFault = 380;
 constexpr int kBeatsMissed = 3;
 constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
 constexpr milliseconds kFetchPoll{500};
@@ -275,13 +275,14 @@ void Roster::tell(Entry& site) {
     return;
   Order order = site.order(policy_);
   if (order.tree == visit->order.tree) order.size = visit->order.size;
+  std::string fault;
   if (order.size == 0 && !order.tree.empty() && order.tree != site.taken) {
     const auto index = index_or_queue(site, revision_for(site, order));
     if (needs_rendering(index)) return;
     if (!index) {
-      site.fault = index.error().message;
-      store(site);
-      order = {};
+      fault = short_line(index.error().message, kLongestOfferFault) + ". The site runs " +
+              (site.live_revision.empty() ? "no revision" : site.live_revision) + ". Push a commit to continue";
+      order = order.returns ? Order{.made = order.made, .returns = true, .round = order.round} : Order();
     } else if (index->digest() != order.tree) {
       // Its labels or its API have changed since. It gets that commit as what it is now, but not while `wanted` is
       // out of date: the waves would offer that again.
@@ -294,6 +295,10 @@ void Roster::tell(Entry& site) {
       order.size = index->listing().size();
     }
   }
+  if (std::exchange(site.offer_fault, fault) != fault) {
+    store(site);
+    changed_();
+  }
   if (visit->occasion.sequence > 0 && order.to_json() == visit->order.to_json()) return;
   ++visit->occasion.sequence;
   const auto token = sign_order(order, visit->occasion, keyring_.current()->key.get());
@@ -303,6 +308,7 @@ void Roster::tell(Entry& site) {
 }
 
 void Roster::set_offer(Entry& site, Offer offer) {
+  if (offer.content != site.offer.content) site.offer_fault.clear();
   site.offer = std::move(offer);
   site.offer_is_stored = false;
   store(site);

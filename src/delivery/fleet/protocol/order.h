@@ -10,7 +10,8 @@
 namespace skerry::fleet {
 
 struct Order {
-  // The digest of an index: a line "digest size name" for the listing of each application. "": nothing new.
+  // The digest of an index: a line "digest size name" for the listing of each application. "": nothing new, or with
+  // `returns`, the hub withdraws the commits of `round` but cannot send the earlier one.
   std::string tree{};
   uint64_t size = 0;  // of the index; 0 where the site has said that it runs this tree
   std::string revision{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/fleet/replication/secret_data.h"
+#include "kube/api/site_backups.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/tokens.h"
 #include "lib/os/files.h"
@@ -124,6 +125,18 @@ Status Registration::write(const std::string& name, const std::string& content) 
     TRY(write_back(client_, api::kSecrets, secret));
   }
   return write_registration_file(directory_, name, content);
+}
+
+Status confirm_new_identity(client::Client& client, const std::string& directory) {
+  Json system = TRY(client.get(api::kNamespaces, "", kSharedNamespace))->json();
+  if (!api::site_backups::has_unconfirmed_identity(system)) return {};
+  const std::string key = TRY(read_registration_file(directory, kSiteKeyFile));
+  if (json::str(system, {"metadata", "annotations", api::site_backups::kNewIdentity}) ==
+      api::site_backups::key_digest(key))
+    return {};
+  system["metadata"]["annotations"].erase(api::site_backups::kNewIdentity);
+  TRY(client.update(api::kNamespaces, "", std::move(system)));
+  return {};
 }
 
 Status publish_site_settings(client::Client& client, const std::string& directory, const std::string& server,

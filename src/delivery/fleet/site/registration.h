@@ -61,6 +61,10 @@ class Registration {
   KnownHub hub_;
 };
 
+// Call it once the hub has accepted the site. A cluster that was restored with a new identity may then use the site's
+// backups, unless it still has the key of the old one, as on a cloned disk.
+Status confirm_new_identity(client::Client& client, const std::string& directory);
+
 // Records at a server's start whether it has the site's settings, as command-line flags, or none. The cluster keeps
 // them until every server that had them has started without them.
 Status publish_site_settings(client::Client& client, const std::string& directory, const std::string& server,

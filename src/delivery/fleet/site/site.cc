@@ -87,7 +87,8 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         clock_(context.clock),
         hub_link_(sources.hub_link()),
         options_(std::move(options)),
-        store_(context.server_dir + "/site/trees"),
+        directory_(context.server_dir + "/site"),
+        store_(directory_ + "/trees"),
         installer_(client_, sources),
         descendants_(client_, sources),
         pull_retries_(std::min(options_.heartbeat, kHeartbeat)),
@@ -133,6 +134,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key& key) override;
   client::Outcome install();
   Result<Delay> take_next(const Delay& hold);
+  Result<SiteNow> situation(const Order& order, const Order& last, const Delay& hold);
   Status take(const Order& order, const tree::Tree& whole);
   Status return_to_settled(const Order& refused, SiteNow now);
   Result<Json> run_taken();
@@ -146,8 +148,10 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   const Clock& clock_;
   gitops::HubLink& hub_link_;
   const SiteOptions options_;
+  const std::string directory_;
   tree::Store store_;
   Mutex roots_;                             // held while they change
+  Order withdrawal_;                        // The newest order if it has no tree. It is guarded by `roots_`.
   std::atomic<int64_t> asked_attempt_{-1};  // of the newest order; -1: there has been none
   std::atomic<bool> link_was_down_{true};   // since the reconciler last looked
   LiveStatus live_status_;
@@ -160,6 +164,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
   std::string arrived_;          // the taken tree, once it has been healthy
   std::string finished_;         // likewise, if no Application was skipped
   bool has_new_commit_ = false;  // This process has taken it, and it has not arrived yet.
+  bool is_confirmed_ = false;    // by confirm_new_identity()
   std::vector<InstalledApplication> applications_;
   Delay last_hold_;  // as it was last read
   Json delivery_;    // the fields of the report that the last installation has set
@@ -177,6 +182,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
   const std::lock_guard lock(roots_);
+  withdrawal_ = order.tree.empty() ? order : Order();
   if (!order.tree.empty()) asked_attempt_ = order.attempt;
   if (!order.tree.empty() && !order.returns) *windows_.lock() = windows_of(order);
   controller_.enqueue(kInstallKey);
@@ -200,6 +206,8 @@ Result<client::Outcome> RunningSite::reconcile(const client::Key& key) {
 }
 
 client::Outcome RunningSite::install() {
+  if (!is_confirmed_ && uplink_.trouble().link == "")
+    is_confirmed_ = confirm_new_identity(client_, directory_).has_value();
   const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
   const Result<Delay> read = hold_in(said, clock_.now());
   if (read) last_hold_ = *read;
@@ -238,19 +246,13 @@ client::Outcome RunningSite::install() {
 Result<Delay> RunningSite::take_next(const Delay& hold) {
   const std::lock_guard lock(roots_);
   const auto next = store_.root(kNextTree), taken = store_.root(kTakenTree);
+  const Order order = order_in(next), last = order_in(taken);
+  if (withdraws(withdrawal_, last)) TRY(return_to_settled(withdrawal_, TRY(situation(withdrawal_, last, hold))));
   if (!next) return Delay();
   if (!taken && !taken.error().is(Reason::kNotFound)) return taken.error();
-  const Order order = order_in(next), last = order_in(taken);
   if (order.tree != last.tree) {
     const tree::Tree whole = TRY(store_.load(next->digest));
-    const std::vector<std::string> has = TRY(installer_.installed());
-    const SiteNow now{.applications = has,
-                      .hold = hold,
-                      .degraded = json::str(delivery_, "health") == kSiteDegraded,
-                      .time = clock_.now(),
-                      .last_made = last.made,
-                      .former = order_in(store_.root(kFormerTree)).tree,
-                      .settled = withdraws(order, last) ? order_in(store_.root(kSettledTree)) : last};
+    const SiteNow now = TRY(situation(order, last, hold));
     if (Delay delay = delay_of(order, applications_in(whole), now); !delay.why.empty()) {
       if (withdraws(order, last)) TRY(return_to_settled(order, now));
       return delay;
@@ -259,6 +261,17 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
   }
   TRY(store_.remove_root(kNextTree));
   return Delay();
+}
+
+Result<SiteNow> RunningSite::situation(const Order& order, const Order& last, const Delay& hold) {
+  const std::vector<std::string> installed = TRY(installer_.installed());
+  return SiteNow{.applications = installed,
+                 .hold = hold,
+                 .degraded = json::str(delivery_, "health") == kSiteDegraded,
+                 .time = clock_.now(),
+                 .last_made = last.made,
+                 .former = order_in(store_.root(kFormerTree)).tree,
+                 .settled = withdraws(order, last) ? order_in(store_.root(kSettledTree)) : last};
 }
 
 Status RunningSite::take(const Order& order, const tree::Tree& whole) {
@@ -276,7 +289,7 @@ Status RunningSite::take(const Order& order, const tree::Tree& whole) {
   return {};
 }
 
-// The tree to which the hub rolls back may need a confirmation. The withdrawn one must not keep running until then.
+// The tree to which the hub rolls back may be lost, or need a confirmation. The withdrawn one must not keep running.
 Status RunningSite::return_to_settled(const Order& refused, SiteNow now) {
   const auto settled = store_.root(kSettledTree);
   if (!settled) return {};

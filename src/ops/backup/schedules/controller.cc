@@ -16,7 +16,7 @@ namespace skerry::backup {
 namespace {
 
 constexpr size_t kNamespacesAtOnce = 2;
-constexpr seconds kFirstBackupRetry{2}, kLongestBackupRetry{1800};
+constexpr seconds kFirstBackupRetry{2}, kLongestBackupRetry{1800}, kIdentityRetry{10};
 // Timers are monotonic, but schedules follow the wall clock, which may be set meanwhile.
 constexpr seconds kLongestScheduleWait{60};
 constexpr seconds kMeteredListingInterval = std::chrono::days(1);
@@ -303,7 +303,9 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
                             time_to_listing(stored->key(), *schedule).count() <= 0;
   if (needs_bucket) (*listed_.lock())[stored->key()].time = context_.clock.mono();
   if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
-    retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
+    const Result<std::string> where = folder();
+    const bool awaits_hub = !where && where.error().is(Reason::kConflict);  // Asking that again costs no traffic.
+    retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, awaits_hub ? kIdentityRetry : kLongestBackupRetry);
     retry.due = context_.clock.mono() + retry.delay;
     retry.awaited_claim = status.awaited_claim;
     (*retries_.lock())[stored->key()] = retry;
@@ -344,6 +346,12 @@ milliseconds ScheduleController::time_to_listing(const std::string& key, const S
 Result<std::string> ScheduleController::folder() {
   const std::string site = TRY(settings_.site_name(context_.client));
   const api::ObjectPtr system = TRY(context_.client.get(api::kNamespaces, "", "kube-system"));
+  if (!site.empty() && api::site_backups::has_unconfirmed_identity(system->json()))
+    return Error(Reason::kConflict,
+                 "this cluster may be a copy of the site " + site +
+                     ", and does not use its backups until the hub accepts its new key. If it replaces that site, "
+                     "run `kubectl annotate namespace kube-system " +
+                     api::site_backups::kNewIdentity + "-`");
   return folder_of_backups(site, system->meta().uid);
 }
 
