@@ -11,6 +11,7 @@
 #include "kube/api/replication_reports.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/restore_request.h"
+#include "lib/base/log.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
 #include "lib/os/if_present.h"
@@ -63,11 +64,22 @@ bool exists_with_all_owners(const OwnerGraph& graph, const std::string& uid) {
 
 // A salvaged store may have lost a claim or one of its owners, and the volume would then be deleted.
 Status retain_volumes_of_lost_claims(store::Store& store) {
+  const auto claim_of = [](const Json& volume) { return json::str(volume, {"spec", "claimRef", "uid"}); };
+  // These are read before the graph, because other servers on the same etcd may be binding new claims.
+  std::set<std::string> claims;
+  TRY(backup::change_objects(store, "persistentvolumes/", [&](const Json& volume) {
+    if (!claim_of(volume).empty() && json::str(volume, {"spec", "persistentVolumeReclaimPolicy"}) == "Delete")
+      claims.insert(claim_of(volume));
+  }));
+  if (claims.empty()) return {};
   const OwnerGraph graph = TRY(read_owner_graph(store));
   return backup::change_objects(store, "persistentvolumes/", [&](Json& volume) {
-    const std::string claim = json::str(volume, {"spec", "claimRef", "uid"});
-    if (!claim.empty() && json::str(volume, {"status", "phase"}) != "Released" && !exists_with_all_owners(graph, claim))
-      volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+    if (!claims.contains(claim_of(volume)) || exists_with_all_owners(graph, claim_of(volume))) return;
+    volume["spec"]["persistentVolumeReclaimPolicy"] = "Retain";
+    LOG_WARN("server",
+             "PersistentVolume "
+                 << json::str(volume, {"metadata", "name"})
+                 << " gets the policy Retain, because the restored datastore lacks its claim or an owner of it");
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -92,7 +93,8 @@ Result<RestoreStage> restore_stage(const std::string& path) {
 }
 
 Status check_not_half_restored(const std::string& path) {
-  if (!os::is_present(filling_marker(path)).value_or(false)) return {};
+  struct stat marker {};  // An administrator's own data may have that name.
+  if (::lstat(filling_marker(path).c_str(), &marker) != 0 || !S_ISREG(marker.st_mode) || marker.st_size > 0) return {};
   return Error(Reason::kGone, "a restore into " + path + " has not finished. To accept incomplete data, delete " +
                                   filling_marker(path) + " on the node");
 }

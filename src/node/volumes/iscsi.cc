@@ -183,13 +183,14 @@ Status IscsiVolumes::expand(const VolumeUse& use, int64_t bytes) {
 Status IscsiVolumes::unmount_completely(const VolumeUse& use, const IscsiDisk& disk) const {
   // A device that was never mounted here may be held by the host, for example by LVM.
   const std::string mark = use.directory + ".detached";
-  if (TRY(os::has_mount_at(use.directory)) && !json::boolean(use.source, "readOnly")) (void)write_file_atomic(mark, "");
+  const bool was_written = TRY(os::has_mount_at(use.directory)) && !json::boolean(use.source, "readOnly");
+  if (was_written) (void)write_file_atomic(mark, "");  // A full disk must not keep the pod.
   TRY(unmount(use.directory));
-  if (!exists(mark)) return {};
+  if (!was_written && !exists(mark)) return {};
   (void)::rmdir(use.directory.c_str());  // This detaches it in other mount namespaces.
   const auto shares_disk = [&](const VolumeUse& other) {
     return volume_id(other) != volume_id(use) && json::str(other.source, "iqn") == disk.target &&
-           json::integer(other.source, "lun") == disk.lun;
+           json::integer(other.source, "lun") == disk.lun && is_mount_point(other.directory);
   };
   const std::string device = iscsi_device_of(disk);
   if (!device.empty() && is_device_held(device) && std::ranges::none_of(volumes_.uses("iscsi"), shares_disk))
