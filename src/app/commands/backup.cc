@@ -12,6 +12,7 @@
 #include "app/config/snapshot_settings.h"
 #include "app/server/backup_wiring.h"
 #include "delivery/fleet/site/site.h"
+#include "kube/api/site_backups.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/archive/tar_reader.h"
 #include "lib/base/random.h"
@@ -68,6 +69,8 @@ class BackupCommand {
     if (is("verify", 0) || is("verify", 1)) return verify_stored(words.size() == 2 ? words[1] : "");
     if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
+    if (backup::StoredBackup::parse(words[1]) && may_be_copy_of_site())
+      return Error(Reason::kConflict, "this cluster may be a copy of the site, and does not delete the site's backups");
     if (!TRY(store_of(words[1]).can_remove(words[1]))) return no_such_backup(words[1]);
     Status removed = store_of(words[1]).remove({words[1]});
     refresh_schedules_of({words[1]});
@@ -75,6 +78,14 @@ class BackupCommand {
   }
 
  private:
+  bool may_be_copy_of_site() const {
+    const auto config = api_config();
+    if (!config || !schedules_folder().starts_with("sites/")) return false;
+    const auto system =
+        backup::Cluster(*config, clock_, backup_interrupted).ask("GET", "/api/v1/namespaces/kube-system");
+    return system && api::site_backups::has_unconfirmed_identity(*system);
+  }
+
   // A server that has joined a site has no hub settings, so only the cluster knows the site's name.
   const std::string& schedules_folder() const {
     if (!schedules_folder_.empty()) return schedules_folder_;

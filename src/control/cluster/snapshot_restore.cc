@@ -156,7 +156,7 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
     TRY(os::rename_file(draft, settings.path));
     const auto copy = TRY(store::open_sqlite_store(settings, clock_));
     const std::string site_key = os::read_checked(layout_.server_dir() + "/site/key").value_or("");
-    TRY(backup::give_new_identity(*copy, identity, trim(site_key)));
+    TRY(backup::give_new_identity(*copy, identity, {site_key, attached_text(old, "site/key")}));
     TRY(copy->snapshot(draft));
   }
   auth::PkiOptions pki;

@@ -18,8 +18,8 @@ inline constexpr char kDiscoveredMap[] = "site-backups-found", kDiscoveryPending
 inline constexpr char kTemporaryName[] = "skerry-restore", kTemporaryLabel[] = "skerry.io/temporary";
 
 // An annotation of the namespace kube-system, from a restore with a new identity until a hub accepts the cluster with a
-// new site key. Until then it may be a copy that runs beside the site whose name it has. The value is key_digest() of
-// the key that was on the disk, if any.
+// new site key. Until then it may be a copy that runs beside the site whose name it has. The value lists key_digest()
+// of the old site keys, separated by commas.
 inline constexpr char kNewIdentity[] = "skerry.io/new-identity";
 inline std::string key_digest(std::string_view site_key) {
   return crypt::sha256_hex("new identity " + std::string(site_key)).substr(0, 16);

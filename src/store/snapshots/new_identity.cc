@@ -51,15 +51,17 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
   }
 }
 
-Status give_new_identity(store::Store& store, const std::string& identity, std::string_view site_key) {
+Status give_new_identity(store::Store& store, const std::string& identity, std::vector<std::string> site_keys) {
   for (const char* prefix : kOfOldMachines) TRY(change_objects(store, prefix, [](Json& object) { object = nullptr; }));
-  TRY(change_objects(store, "secrets/", [](Json& secret) {
+  TRY(change_objects(store, "secrets/", [&](Json& secret) {
     const std::string type = json::str(secret, "type");
     if (type == "kubernetes.io/service-account-token") secret.erase("data");
     const std::string name = json::str(secret, {"metadata", "name"});
-    if (json::str(secret, {"metadata", "namespace"}) == "kube-system" && is_credential_of_old_cluster(type, name))
-      secret = nullptr;
+    if (json::str(secret, {"metadata", "namespace"}) != "kube-system") return;
+    if (name == kSiteKeySecret) site_keys.push_back(base64_decode(json::str(secret, {"data", "key"})).value_or(""));
+    if (is_credential_of_old_cluster(type, name)) secret = nullptr;
   }));
+  for (std::string& key : site_keys) key = api::site_backups::key_digest(trim(key));
   // A copy without the site's settings would otherwise take the site's name from it.
   TRY(change_objects(store, "configmaps/kube-system/site-status", [](Json& map) {
     if (json::str(map, {"metadata", "name"}) == "site-status") map = nullptr;
@@ -67,7 +69,7 @@ Status give_new_identity(store::Store& store, const std::string& identity, std::
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
     if (json::str(object, {"metadata", "name"}) != "kube-system") return;
     object["metadata"]["uid"] = identity;
-    object["metadata"]["annotations"][api::site_backups::kNewIdentity] = api::site_backups::key_digest(site_key);
+    object["metadata"]["annotations"][api::site_backups::kNewIdentity] = join(site_keys, ",");
   });
 }
 

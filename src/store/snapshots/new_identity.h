@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "lib/json/json.h"
 #include "store/store/store.h"
@@ -17,8 +18,8 @@ Status change_objects(store::Store& store, const std::string& prefix, const std:
 
 // Takes out of a store that nobody serves what ties it to the machines and credentials of its cluster: nodes and their
 // passwords, a site's status, join tokens, requests for certificates, and the tokens in service accounts' Secrets,
-// which are made anew. The namespace kube-system gets `identity` as its uid. `site_key` is the one that stays on the
-// disk, or empty.
-Status give_new_identity(store::Store& store, const std::string& identity, std::string_view site_key);
+// which are made anew. The namespace kube-system gets `identity` as its uid. `site_keys` are the old cluster's, of
+// the snapshot and of the disk.
+Status give_new_identity(store::Store& store, const std::string& identity, std::vector<std::string> site_keys);
 
 }  // namespace skerry::backup

@@ -131,9 +131,8 @@ Status confirm_new_identity(client::Client& client, const std::string& directory
   Json system = TRY(client.get(api::kNamespaces, "", kSharedNamespace))->json();
   if (!api::site_backups::has_unconfirmed_identity(system)) return {};
   const std::string key = TRY(read_registration_file(directory, kSiteKeyFile));
-  if (json::str(system, {"metadata", "annotations", api::site_backups::kNewIdentity}) ==
-      api::site_backups::key_digest(key))
-    return {};
+  const std::string old_keys = json::str(system, {"metadata", "annotations", api::site_backups::kNewIdentity});
+  if (key.empty() || old_keys.contains(api::site_backups::key_digest(key))) return {};
   system["metadata"]["annotations"].erase(api::site_backups::kNewIdentity);
   TRY(client.update(api::kNamespaces, "", std::move(system)));
   return {};

@@ -26,6 +26,9 @@ def start_copy(on_cloned_disk):
     sh(SKERRY, "snapshot", "restore", "evening", "--new-identity", *settings)
     site.start()
     message = hub.until("the copy's schedule waits", lambda: "may be a copy of the site oslo" in (text := status(site).get("message", "")) and text)
+    deletion = sh(*site.inside, SKERRY, "backup", "delete", status(site)["backups"][0], *site.own, "--config", "/dev/null",
+                  *s3.flags, *PASSPHRASE, "--hub", "https://hub.example", "--site-name", "oslo", "--kubeconfig", site.kubeconfig, check=False)
+    check("may be a copy" in deletion.stderr, "its administrator cannot delete one either: " + deletion.stderr)
     check(s3.names("/sites/oslo/") == stored, "the site's backups are as they were")
     return stored, message
 
