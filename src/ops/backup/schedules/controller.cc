@@ -102,7 +102,7 @@ Status retire_temporary_schedule(client::Client& client, std::vector<api::Object
     return api::find_label(schedule->meta().labels, api::site_backups::kTemporaryLabel) != nullptr;
   });
   if (found == schedules.end() || schedules.size() == 1) return {};
-  const api::ObjectPtr temporary = *found;
+  const api::ObjectPtr temporary = std::move(*found);
   schedules.erase(found);
   if (const std::string backup = json::str(temporary->json(), {"status", "restoredFrom"}); !backup.empty())
     for (const api::ObjectPtr& schedule : schedules)
