@@ -338,4 +338,14 @@ TEST_CASE(
   }
   CHECK(condition(s, "example.org/gate") == "True");
   CHECK(s["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] == 9);
+
+  const auto ready_since = [&](const Json& id_before) {
+    old["containerStatuses"][0]["containerID"] = id_before;
+    const Json status = status_of(pod, seen({container("a", 1, R)}), old);
+    for (const Json& c : status["conditions"])
+      if (c["type"] == "Ready") return json::str(c, "lastTransitionTime");
+    return std::string();
+  };
+  CHECK(ready_since(s["containerStatuses"][0]["containerID"]) == "2026-01-01T00:00:01Z");
+  CHECK(ready_since("skerry://gone") == "2026-01-02T03:04:05Z");
 }

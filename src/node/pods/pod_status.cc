@@ -272,7 +272,7 @@ class StatusMaker {
     for (const Json& status : statuses)
       for (const Json& before : json::list_of(old_, list))
         if (json::str(before, "name") == json::str(status, "name") && json::find(status, "state").contains("running") &&
-            json::str(before, "containerID") != json::str(status, "containerID"))
+            before.contains("containerID") && json::str(before, "containerID") != json::str(status, "containerID"))
           return true;
     return false;
   }
