@@ -117,7 +117,7 @@ Result<client::Outcome> PodCertificates::reconcile(const client::Key& key) {
     wait = note_failure(entry, issued.error());
   } else if (!issued->is_null()) {
     accept(key, entry, *issued);
-    wait = std::chrono::ceil<milliseconds>(entry.due - clock_.mono());
+    wait = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(entry.due - clock_.mono()));
   } else if (before.attempt.request_name.empty()) {
     controller_.enqueue(key);  // The watch may have reported the answer before the request's name was recorded.
   }
@@ -185,7 +185,8 @@ void PodCertificates::accept(const client::Key& key, Entry& entry, const Json& r
   const MonoTime now = clock_.mono();
   // If this machine's clock is ahead, it may be the server's that is wrong, and pods would soon see an expired date.
   const MonoTime due = std::min(entry.attempt.requested + (refresh - created), now + (refresh - clock_.now()));
-  entry.due = std::max(due, now + kLeastCertificateUse);
+  // It counts from the request, because an answer that was read late may already have expired.
+  entry.due = std::max(due, entry.attempt.requested + kLeastCertificateUse);
   entry.attempt = {};
   entry.failure.reset();
   entry.retry.reset();

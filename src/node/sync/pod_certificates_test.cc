@@ -90,6 +90,20 @@ TEST_CASE("pod certificates: a node in 1970 refreshes on time, and again when it
   CHECK(signer.requests == 3);
 }
 
+TEST_CASE("pod certificates: an answer that is read a day late is replaced at once") {
+  const TestFolder folder;
+  SteppedClock clock;
+  InstantSigner signer;
+  CertificateRun run(folder, clock, signer);
+  const client::Key key = PodCertificates::key(run.pod, run.source);
+  CHECK_FALSE(run.certificates.get(run.pod, run.source));
+  REQUIRE(run.certificates.reconcile(key));
+  clock.passed_s += seconds(hours(24)).count();
+  CHECK(run.certificates.reconcile(key).value().requeue_after == milliseconds(1));
+  (void)run.key();
+  CHECK(signer.requests == 2);
+}
+
 TEST_CASE("pod certificates: a denial is reported and retried, and takes no certificate away") {
   const TestFolder folder;
   SteppedClock clock;
