@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <utility>
 
 #include "kube/api/local_path.h"
 
@@ -10,6 +11,8 @@ namespace skerry::agent {
 namespace {
 
 constexpr seconds kDiskHangTimeout{120};
+// A longer time between two checks means that the machine was paused, which says nothing about its disks.
+constexpr seconds kLongestCheckInterval{60};
 constexpr std::chrono::hours kDiskWriteInterval{24};  // An idle node spares its flash memory.
 
 // A full disk is DiskPressure, and the other errors say nothing about the disk.
@@ -32,7 +35,9 @@ DiskHealth::DiskHealth(NodeCore& core, std::vector<std::string> directories)
 void DiskHealth::check() {
   const MutexLock lock(mutex_);
   const MonoTime now = core_.clock().mono();
+  const auto paused = now - std::exchange(last_check_, now) - kLongestCheckInterval;
   if (running_since_) {
+    if (paused.count() > 0) *running_since_ += paused;
     if (now - *running_since_ >= kDiskHangTimeout) core_.status().set_disk_fault("a disk of the node does not respond");
     return;
   }

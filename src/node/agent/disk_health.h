@@ -27,6 +27,7 @@ class DiskHealth {
   Mutex mutex_;
   std::string fault_ GUARDED_BY(mutex_);
   std::optional<MonoTime> running_since_ GUARDED_BY(mutex_);
+  MonoTime last_check_ GUARDED_BY(mutex_);
 };
 
 }  // namespace skerry::agent
