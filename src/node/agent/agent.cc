@@ -23,7 +23,7 @@ namespace skerry::agent {
 namespace {
 
 constexpr seconds kHousekeepingPeriod{30};
-constexpr int kHousekeepingsUntilWarning = 10;
+constexpr int kHousekeepingsUntilFailure = 10;
 constexpr int kHousekeepingsPerImageCollection = 10;
 
 AgentOptions with_network_policies(AgentOptions options, NetworkProvider& network) {
@@ -250,13 +250,21 @@ void Agent::schedule_housekeeping() {
   core_.pod_work().post_after(kHousekeepingPeriod, [this] {
     schedule_housekeeping();
     auto directories = list_log_directories();
+    tokens_->check_clock();
+    certificates_->check_clock();
     const int skipped = housekeepings_due_++;
-    if (skipped > 0 && skipped % kHousekeepingsUntilWarning == 0)
-      LOG_WARN("agent", "log rotation and image collection have stopped. Does a disk or a file server hang?");
+    if (const Status runs = check_housekeeping(); !runs && skipped % kHousekeepingsUntilFailure == 0)
+      LOG_WARN("agent", runs.error().message);
     if (skipped > 0) return;
     run_housekeeping(std::move(directories));
     housekeepings_due_ = 0;
   });
+}
+
+Status Agent::check_housekeeping() const {
+  if (housekeepings_due_ <= kHousekeepingsUntilFailure) return {};
+  return Error(Reason::kServiceUnavailable,
+               "log rotation and image collection have stopped. Does a disk or a file server hang?");
 }
 
 void Agent::run_housekeeping(std::map<std::string, std::string> log_directories) {
@@ -268,8 +276,6 @@ void Agent::run_housekeeping(std::map<std::string, std::string> log_directories)
   evictor_->look_if_idle();
   if (core_.mirror().fresh(api::kPods))  // A plugin may fail to release an address while its adapter is unplugged.
     (void)detach_secondary_networks(options_, [this](const std::string& uid) { return !pods_->knows(uid); });
-  tokens_->check_clock();
-  certificates_->check_clock();
   if (guest_ != nullptr) guest_->keep_house();
   node_watcher_->update_routes();
   static_pods_->read_directory();  // inotify misses the targets of symbolic links and a recreated directory.

@@ -100,6 +100,7 @@ class Agent final : public KubeletApi {
   void credentials_changed(const std::string& pod_uid);
   void start_eviction();
   void schedule_housekeeping();
+  Status check_housekeeping() const;
   void run_housekeeping(std::map<std::string, std::string> log_directories);
   std::map<std::string, std::string> list_log_directories();
   void rotate_container_logs(std::map<std::string, std::string> directories);

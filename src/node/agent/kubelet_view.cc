@@ -93,7 +93,8 @@ std::unique_ptr<Meter> Agent::make_meter() {
   const auto pod = [this](const std::string& ns, const std::string& name) { return known_pod(ns, name, ""); };
   return std::make_unique<Meter>(
       Meter::Parts{options_, runtime_, clock_, pod, [this] { return pods_->list(); },
-                   [this](const Reference& reference) { return core_.mirror().lookup(reference); }});
+                   [this](const Reference& reference) { return core_.mirror().lookup(reference); },
+                   [this] { return check_housekeeping(); }});
 }
 
 Result<Measured> Agent::measure(const std::string& path, const http::Query& query) {

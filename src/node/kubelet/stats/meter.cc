@@ -71,6 +71,7 @@ Result<std::string> published_at(const Json& pod, const std::string& ip) {
 
 Meter::Meter(Parts parts) : p_(std::move(parts)), storage_(p_.options, p_.runtime, p_.clock) {
   checks_.add({"syncloop", [this] { return p_.options.metrics->check_sync_loop(); }});
+  checks_.add({"housekeeping", p_.check_housekeeping});
 }
 
 Result<Measured> Meter::answer(const std::string& path, const http::Query& query) {

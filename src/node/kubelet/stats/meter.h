@@ -21,6 +21,7 @@ class Meter {
     FindPod pod;
     std::function<std::vector<Json>()> pods;
     Lookup lookup;
+    std::function<Status()> check_housekeeping;
   };
   explicit Meter(Parts parts);
 
