@@ -14,6 +14,7 @@ std::optional<milliseconds> stopped_after(const Json& pod);
 
 // Frees the pod's CSI volumes for other nodes and removes it, so that its name is free too. Conflict if it is not as it
 // is given any more: its node may be back. `volumes` has the index api::storage::kByClaim.
-Status take_from_node(client::Client& client, const client::Cache& volumes, const api::Object& pod);
+Status take_from_node(client::Client& client, const client::Cache& volumes, const api::ObjectPtr& pod,
+                      const std::string& now);
 
 }  // namespace skerry::controllers

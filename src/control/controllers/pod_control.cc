@@ -5,9 +5,29 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/revisions.h"
+#include "kube/api/pod.h"
 #include "lib/base/for_all.h"
 
 namespace skerry::controllers {
+
+Result<api::ObjectPtr> mark_pod_failed(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why) {
+  Json value = pod->json();
+  if (api::is_pod_terminal(value)) return pod;
+  value["status"]["phase"] = "Failed";
+  set_condition(value["status"]["conditions"], "DisruptionTarget", "True", why.reason, why.message, why.time);
+  return client.update_status(api::kPods, pod->meta().ns, std::move(value));
+}
+
+Status force_delete_pod(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why) {
+  const api::Meta& meta = pod->meta();
+  api::Options options;
+  options.grace_period_s = 0;
+  options.precondition_uid = meta.uid;
+  if (json::find(pod->json(), {"metadata", "finalizers"}).empty())
+    options.precondition_revision = std::to_string(meta.revision);
+  else TRY(mark_pod_failed(client, pod, why));
+  return client.remove(api::kPods, meta.ns, meta.name, std::move(options));
+}
 
 Json make_pod(NewPod pod, const api::Meta& owner, const Json& owner_reference) {
   Json metadata = {{"namespace", owner.ns}, {"ownerReferences", Json::array({owner_reference})}};

@@ -29,6 +29,16 @@ BatchResult slow_start(Executor& executor, size_t count, const std::function<Sta
 // All of them, whatever fails.
 BatchResult try_all(Executor& executor, size_t count, const std::function<Status(size_t i)>& attempt);
 
+// The fields of a pod's DisruptionTarget condition.
+struct PodDisruption {
+  std::string reason, message, time;
+};
+// Both fail with Conflict if the pod has changed. The first leaves a pod alone that has terminated.
+Result<api::ObjectPtr> mark_pod_failed(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why);
+// Does not wait for the node. A pod that a finalizer keeps is marked as failed, because its Job and volumes wait for
+// that.
+Status force_delete_pod(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why);
+
 // What an event about a pod that was made or removed says, or why it was not.
 struct PodNews {
   bool made;

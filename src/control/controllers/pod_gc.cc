@@ -5,6 +5,7 @@
 
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
+#include "control/controllers/pod_control.h"
 #include "kube/api/pod.h"
 #include "kube/api/pod_view.h"
 #include "lib/base/log.h"
@@ -90,20 +91,9 @@ Status PodGc::collect_terminated() {
 }
 
 Status PodGc::force_delete(const api::ObjectPtr& pod, const std::string& message) {
-  const api::Meta& meta = pod->meta();
-  Json value = pod->json();
-  if (!message.empty() && !api::is_pod_terminal(value)) {
-    value["status"]["phase"] = "Failed";
-    set_condition(value["status"]["conditions"], "DisruptionTarget", "True", "DeletionByPodGC", message, now_text());
-    Json patch = {{"metadata", {{"uid", meta.uid}}}, {"status", value["status"]}};
-    auto patched = client().patch(api::kPods, meta.ns, meta.name, api::PatchType::kMerge, std::move(patch), "status");
-    if (!patched && !patched.error().is(Reason::kNotFound) && !patched.error().is(Reason::kConflict))
-      return patched.error();
-  }
-  api::Options options;
-  options.grace_period_s = 0;
-  options.precondition_uid = meta.uid;
-  return ignore_not_found(client().remove(api::kPods, meta.ns, meta.name, std::move(options)));
+  const PodDisruption why{"DeletionByPodGC", message, now_text()};
+  const auto failed = mark_pod_failed(client(), pod, why);  // As in Kubernetes, watchers see that it has failed.
+  return ignore_not_found(failed ? force_delete_pod(client(), *failed, why) : failed.error());
 }
 
 }  // namespace skerry::controllers

@@ -138,7 +138,7 @@ Result<milliseconds> TaintEviction::mark_and_take(const std::string& name, Seen&
     const auto stopped = meta.deleting && autonomy->time ? stopped_after(value) : std::nullopt;
     if (stopped && marked_for < *stopped) next = sooner(next, *stopped - marked_for);
     if (!stopped || marked_for < *stopped) continue;
-    TRY(ignore_not_found(take_from_node(client(), cache(api::kPersistentVolumes), *pod)));
+    TRY(ignore_not_found(take_from_node(client(), cache(api::kPersistentVolumes), pod, now_text())));
     taint_events_.record(client::reference_to(api::kPods, "Pod", *pod), "Normal", "TakenFromNode",
                          "Node " + name + " has stopped it by now, as it promised: its name and volumes are free");
   }

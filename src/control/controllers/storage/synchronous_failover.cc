@@ -1,6 +1,7 @@
 #include "control/controllers/storage/synchronous_failover.h"
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/pod_control.h"
 #include "kube/api/pod.h"
 #include "kube/api/storage.h"
 
@@ -22,7 +23,7 @@ Result<Outcome> SynchronousFailover::reconcile(const Key& name) {
     if (node.empty() || failover_cause(with_mount_failures(*record, name, hosts), node, hosts).empty()) continue;
     const FailoverPlan plan = TRY(plan_for(*pod));
     if (plan.action == FailoverPlan::Action::kDelete) {
-      const Status deleted = delete_pod(*pod, plan.message);
+      const Status deleted = force_delete_pod(client(), pod, {"VolumeFailover", plan.message, now_text()});
       if (deleted) tell_both(*pod, "VolumeFailover", plan);
       TRY(ignore_not_found(deleted));
     } else if (plan.action == FailoverPlan::Action::kBlocked) {
@@ -66,20 +67,6 @@ Result<bool> SynchronousFailover::is_pinned(const Json& pod) {
     TRY(ignore_not_found(owner.error()));
   }
   return false;
-}
-
-Status SynchronousFailover::delete_pod(const api::Object& pod, const std::string& message) {
-  const api::Meta& meta = pod.meta();
-  // A finalizer keeps the pod, and a Job or the scheduler waits until it has terminated.
-  if (Json value = pod.json(); !json::find(value, {"metadata", "finalizers"}).empty() && !api::is_pod_terminal(value)) {
-    value["status"]["phase"] = "Failed";
-    set_condition(value["status"]["conditions"], "DisruptionTarget", "True", "VolumeFailover", message, now_text());
-    TRY(client().update_status(api::kPods, meta.ns, std::move(value)));
-  }
-  api::Options options;
-  options.grace_period_s = 0;
-  options.precondition_uid = meta.uid;
-  return client().remove(api::kPods, meta.ns, meta.name, std::move(options));
 }
 
 void SynchronousFailover::tell_both(const api::Object& pod, const char* reason, const FailoverPlan& plan) {

@@ -19,7 +19,6 @@ class SynchronousFailover final : public SynchronousPart {
  private:
   Result<FailoverPlan> plan_for(const api::Object& pod);
   Result<bool> is_pinned(const Json& pod);
-  Status delete_pod(const api::Object& pod, const std::string& message);
   void tell_both(const api::Object& pod, const char* reason, const FailoverPlan& plan);
 
   // By volume and pod UID, the last event about a pod that stays.
