@@ -165,17 +165,12 @@ std::optional<seconds> tolerated_for(const Json& taints, const Json& pod) {
   std::optional<seconds> shortest;
   for (auto& taint : json::array_or_empty(taints)) {
     if (json::str(taint, "effect") != "NoExecute") continue;
-    bool tolerated = false;
-    for (auto& t : tolerations) {
-      if (!api::tolerates(t, taint)) continue;
-      tolerated = true;
-      if (const Json& s = json::find(t, "tolerationSeconds"); s.is_number_integer()) {
-        const seconds limit(std::clamp<int64_t>(s.get<int64_t>(), 0, kLongest));
-        shortest = shortest ? std::min(*shortest, limit) : limit;
-      }
-      break;  // As in Kubernetes, only the first matching toleration counts.
+    const Json* toleration = api::first_toleration(tolerations, taint);
+    if (toleration == nullptr) return seconds(0);
+    if (const Json& s = json::find(*toleration, "tolerationSeconds"); s.is_number_integer()) {
+      const seconds limit(std::clamp<int64_t>(s.get<int64_t>(), 0, kLongest));
+      shortest = shortest ? std::min(*shortest, limit) : limit;
     }
-    if (!tolerated) return seconds(0);
   }
   return shortest;
 }

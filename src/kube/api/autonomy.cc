@@ -37,12 +37,8 @@ std::optional<Autonomy> autonomy_of(const Json& pod, const Json& node) {
   Json taint;
   taint["key"] = kUnreachableTaint;
   taint["effect"] = "NoExecute";
-  bool stays = false;
-  for (const Json& toleration : json::list_of(json::find(pod, "spec"), "tolerations")) {
-    if (!tolerates(toleration, taint)) continue;
-    stays = !json::find(toleration, "tolerationSeconds").is_number_integer();
-    break;  // Only the first one that matches counts.
-  }
+  const Json* toleration = first_toleration(json::find(pod, {"spec", "tolerations"}), taint);
+  const bool stays = toleration != nullptr && !json::find(*toleration, "tolerationSeconds").is_number_integer();
   return parse_autonomy(stays ? "keep" : text);
 }
 

@@ -20,10 +20,14 @@ bool tolerates(const Json& toleration, const Json& taint) {
   return false;
 }
 
-bool any_tolerates(const Json& tolerations, const Json& taint) {
+const Json* first_toleration(const Json& tolerations, const Json& taint) {
   for (const auto& t : json::array_or_empty(tolerations))
-    if (tolerates(t, taint)) return true;
-  return false;
+    if (tolerates(t, taint)) return &t;
+  return nullptr;
+}
+
+bool any_tolerates(const Json& tolerations, const Json& taint) {
+  return first_toleration(tolerations, taint) != nullptr;
 }
 
 const Json* untolerated_taint(const Json& taints, const Json& tolerations,
