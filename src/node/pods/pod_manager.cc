@@ -25,11 +25,10 @@ std::set<std::string> pods_with_ready_sandbox(runtime::Runtime& runtime) {
   return uids;
 }
 
-// A pod runs again after the boot, unless it has started and must not restart.
 StopRequest shutdown_request(const Json& pod, bool running, milliseconds grace) {
   return {.why = {"Terminated", "Pod was terminated in response to imminent node shutdown."},
           .max_grace_s = std::chrono::ceil<seconds>(grace).count(),
-          .temporary = json::str(pod, {"spec", "restartPolicy"}) != "Never" || !running};
+          .temporary = may_resume(pod, running)};
 }
 
 }  // namespace

@@ -106,10 +106,8 @@ bool Fencing::renew(const PodSync& sync, FenceFacts facts) {
 void Fencing::request_stop(const PodSync& sync, int64_t grace_s) {
   const std::string message = "The server does not confirm that this pod is still this node's (" +
                               std::string(api::kAutonomy) + "), and may start it elsewhere.";
-  // A pod that must not restart fails. Its exit code 0 would otherwise complete its Job.
-  const bool may_resume = sync.model.policy != RestartPolicy::kNever || !sync.seen.any_running();
-  state_->stop_request = std::make_shared<const StopRequest>(
-      StopRequest{.why = {"Fenced", message}, .max_grace_s = grace_s, .temporary = may_resume});
+  state_->stop_request = std::make_shared<const StopRequest>(StopRequest{
+      .why = {"Fenced", message}, .max_grace_s = grace_s, .temporary = may_resume(sync.pod, sync.seen.any_running())});
   if (sync.was_reported()) sync.record_event("Warning", "Fenced", message);
 }
 

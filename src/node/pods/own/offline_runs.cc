@@ -99,7 +99,7 @@ bool OfflineRuns::takes(const api::ObjectPtr& before, const api::ObjectPtr& afte
   if (run == cron.runs.end()) {
     const bool is_new = !json::find(pod, "status").contains("containerStatuses") &&
                         !parts_.pods.knows(after->meta().uid) && !after->meta().deleting && !api::is_pod_terminal(pod);
-    const bool waits = is_new && policy_of(cron) != "Allow" && has_unfinished_run(cron, cron.last_sent);
+    const bool waits = is_new && policy_of(cron) != "Allow" && replace_or_await_runs(cron, cron.last_sent);
     if (waits) cron.waiting.insert(after->meta().uid);
     if (waits && !has_waited && cron.standby)
       tell(*cron.standby, "Normal", "WaitingForOfflineRun",
@@ -135,7 +135,7 @@ void OfflineRuns::release_waiting(const client::Key& key) {
     const std::lock_guard lock(mutex_);
     Cron& cron = crons_[key];
     if (!cron.waiting.empty()) end_runs_without_job(cron, /*only_failing=*/true);
-    if (cron.waiting.empty() || (policy_of(cron) != "Allow" && has_unfinished_run(cron, cron.last_sent))) return;
+    if (cron.waiting.empty() || (policy_of(cron) != "Allow" && replace_or_await_runs(cron, cron.last_sent))) return;
     for (const std::string& uid : std::exchange(cron.waiting, {})) released.push_back(cron.sent.at(uid));
   }
   for (const api::ObjectPtr& pod : released) parts_.mirror.notify({api::kPods, pod->meta().ns, pod->meta().name});
@@ -187,8 +187,8 @@ std::string OfflineRuns::policy_of(const Cron& cron) {
   return cron.standby ? json::str(api::standby_rules(cron.standby->json()), "concurrencyPolicy") : "";
 }
 
-// With the policy Replace, it also stops those from before the time `next`.
-bool OfflineRuns::has_unfinished_run(Cron& cron, const std::string& next) {
+// Returns whether a run is unfinished. With the policy Replace, it stops those from before the time `next`.
+bool OfflineRuns::replace_or_await_runs(Cron& cron, const std::string& next) {
   bool has_one = false;
   for (auto& [time, run] : cron.runs) {
     if (is_terminal_status(run.status)) continue;
@@ -207,7 +207,7 @@ void OfflineRuns::end_runs_without_job(Cron& cron, bool only_failing) {
 
 // One run at a time, whatever the policy: quotas and the scheduler have counted one pod.
 bool OfflineRuns::make_way(Cron& cron, const std::string& next) {
-  return !has_unfinished_run(cron, next) &&
+  return !replace_or_await_runs(cron, next) &&
          std::ranges::none_of(cron.sent, [&](auto& sent) { return parts_.pods.is_active(sent.first); });
 }
 

@@ -54,7 +54,7 @@ class OfflineRuns final : public client::Reconciler {
   // With mutex_ held.
   static WallTime last_time(const Cron& cron);
   static std::string policy_of(const Cron& cron);
-  bool has_unfinished_run(Cron& cron, const std::string& next);
+  bool replace_or_await_runs(Cron& cron, const std::string& next);
   void end_runs_without_job(Cron& cron, bool only_failing);
   bool make_way(Cron& cron, const std::string& next);
   void hand_over(const client::Key& key, const std::string& time, const api::ObjectPtr& pod);

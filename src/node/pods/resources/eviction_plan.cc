@@ -23,6 +23,10 @@ api::Quantity size_limit_on_disk(const Json& volume) {
 
 }  // namespace
 
+bool may_resume(const Json& pod, bool is_running) {
+  return json::str(pod, {"spec", "restartPolicy"}) != "Never" || !is_running;
+}
+
 const char* resource_name(Scarce what) {
   constexpr const char* kNames[] = {"memory", "ephemeral-storage", "inodes", "pids"};
   return kNames[static_cast<int>(what)];

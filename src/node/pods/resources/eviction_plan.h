@@ -21,6 +21,10 @@ struct StopRequest {
   bool own_fault = false;  // no DisruptionTarget: it counts against a Job
 };
 
+// Whether a stop can be temporary. A pod that has started and must not restart fails instead, because its exit code 0
+// would otherwise complete its Job.
+bool may_resume(const Json& pod, bool is_running);
+
 // A pod, with regard to what is short.
 struct Consumer {
   std::string uid;

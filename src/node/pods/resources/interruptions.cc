@@ -11,9 +11,9 @@ namespace skerry::agent {
 
 void Interruptions::observe(PodSync& sync) {
   if (!std::ranges::contains(sync.model.apps, RestartPolicy::kOnFailure, &ContainerModel::policy)) return;
-  const std::string file = sync.deps.volumes.pod_directory(sync.uid()) + "/interrupted";
+  const auto file = [&sync] { return sync.deps.volumes.pod_directory(sync.uid()) + "/interrupted"; };
   if (!ids_) {
-    const std::string text = os::read_file(file).value_or("");
+    const std::string text = os::read_file(file()).value_or("");
     ids_.emplace();
     for (const auto& id : split(text, '\n'))
       if (!id.empty()) ids_->emplace(id);
@@ -26,7 +26,7 @@ void Interruptions::observe(PodSync& sync) {
           container.state == runtime::ContainerState::kRunning)
         has_more = ids_->insert(container.id).second || has_more;
   if (has_more)
-    if (const Status saved = os::write_file_atomic(file, join({ids_->begin(), ids_->end()}, "\n"), 0600); !saved)
+    if (const Status saved = os::write_file_atomic(file(), join({ids_->begin(), ids_->end()}, "\n"), 0600); !saved)
       LOG_WARN("agent",
                "cannot record that " << sync.model.full_name() << " is interrupted: " << saved.error().message);
   sync.seen.interrupted = *ids_;
