@@ -41,7 +41,7 @@ bool mounted_ext4_grows() { return ::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) ==
 
 struct DiskHead {
   bool xfs = false, ext4 = false;  // Neither, if the superblock is lost.
-  int64_t ext4_bytes = 0;
+  int64_t file_system_bytes = 0;
   bool ext4_damaged = false;
   bool has_idle_orphan_file = false;  // It has the feature, and was unmounted cleanly.
 };
@@ -55,10 +55,12 @@ Result<DiskHead> read_disk_head(const std::string& file) {
   uint32_t words[512];
   const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
-  if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
+  if (be32toh(words[0]) == kXfsMagic)  // The block size and the 64-bit count of blocks follow the magic number.
+    return DiskHead{.xfs = true,
+                    .file_system_bytes = (int64_t{be32toh(words[2])} << 32 | be32toh(words[3])) * be32toh(words[1])};
   if ((le32toh(words[kMagicAndState]) & 0xffff) != kExt4Magic) return DiskHead{};
   return DiskHead{.ext4 = true,
-                  .ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
+                  .file_system_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
                   .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0,
                   .has_idle_orphan_file = (le32toh(words[kCompatible]) & kOrphanFile) != 0 &&
                                           (le32toh(words[kIncompatible]) & kNeedsRecovery) == 0 &&
@@ -166,7 +168,7 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
 bool grows_offline(const std::string& file, int64_t bytes) {
   if (mounted_ext4_grows()) return false;
   const Result<DiskHead> head = read_disk_head(file);
-  return head && head->ext4 && head->ext4_bytes < bytes && os::has_tool("resize2fs");
+  return head && head->ext4 && head->file_system_bytes < bytes && os::has_tool("resize2fs");
 }
 
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
@@ -240,9 +242,15 @@ std::string directory_fault(const std::string& directory, const VolumeUse& use) 
   return is_read_only ? kReadOnlyFault : "";
 }
 
+// A growth that was interrupted leaves a file that is longer than its file system.
+bool is_disk_file_smaller(const std::string& file, int64_t bytes) {
+  const DiskHead head = read_disk_head(file).value_or(DiskHead{});
+  return (head.ext4 || head.xfs) && head.file_system_bytes < bytes;
+}
+
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
   const DiskHead head = TRY(read_disk_head(file));
-  if (head.ext4_bytes >= bytes) return {};
+  if (head.file_system_bytes >= bytes) return {};
   if (!head.xfs && !mounted_ext4_grows())
     return Error(Reason::kForbidden,
                  "without CAP_SYS_RESOURCE this node cannot grow ext4 while it is in use: scale its workload to zero "

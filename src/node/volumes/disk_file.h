@@ -42,6 +42,8 @@ std::string file_system_fault(const VolumeUse& use);
 // The same for a directory of the host, whose file system may continue after errors.
 std::string directory_fault(const std::string& directory, const VolumeUse& use);
 inline constexpr const char* kReadOnlyFault = "its file system has become read-only";
+// False if the file cannot be read.
+bool is_disk_file_smaller(const std::string& file, int64_t bytes);
 // While it is mounted. It never shrinks.
 Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 Status remove_disk_file(const std::string& file);

@@ -185,7 +185,8 @@ Status DrivenVolumes::advance(const Id& id) {
   const Result<std::string> path = entry.path ? entry.path : set_up(id, entry);
   Status done = path ? Status() : path.error();
   // Before a pod starts with it: it may have ended for lack of room. It starts also if this fails.
-  if (path && has_to_grow(*entry.use) && entry.grown_to < capacity_of(*entry.use).value())
+  if (path && entry.grown_to < capacity_of(*entry.use).value() &&
+      (has_to_grow(*entry.use) || kinds_.at(entry.use->kind).driver->is_too_small(*entry.use)))
     done = expand(id, *entry.use);
   if (entry.path) return done;
   l.lock();

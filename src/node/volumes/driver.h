@@ -52,6 +52,8 @@ class VolumeDriver {
   // After set_up(), when the PersistentVolume has more capacity than the claim's status says. The caller tells the
   // claim and the pod (status.capacity, conditions, events).
   virtual Status expand(const VolumeUse& use, int64_t bytes) = 0;
+  // Whether it needs expand() although the claim shows its full capacity, as after a restore from before an expansion.
+  virtual bool is_too_small(const VolumeUse& /*use*/) { return false; }
   // Also after a set_up() that failed or was cut short. `last`: no other pod here has the volume. A pod that is
   // deleted stays in the API until this has succeeded.
   virtual Status tear_down(const VolumeUse& use, bool last) = 0;

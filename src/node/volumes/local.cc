@@ -221,7 +221,6 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
     if (!mounted) TRY(unmount_volume(path, use));
     return has_files.error();
   }
-  if (fault.empty()) catch_up_with_expansion(path, use);
   auto in_use = in_use_.lock();
   InUse& volume = (*in_use)[path];
   if (volume.users.insert(user_of(use)).second) {
@@ -232,17 +231,6 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
   volume.interval =
       *has_files ? kDataCheckInterval : std::clamp(2 * volume.interval, kFirstDataCheck, kDataCheckInterval);
   return ReadyVolume{use.directory, true, volume.interval};
-}
-
-// A node backup from before an expansion has the old size, while the claim already shows the new one.
-void LocalVolumes::catch_up_with_expansion(const std::string& path, const VolumeUse& use) {
-  if (use.read_only || is_for_backup(use) || has_to_grow(use) || !has_disk_file(path)) return;
-  if (copies_.holds(volume_id(use))) return;
-  const int64_t capacity = capacity_of(use).value();
-  if (std::exchange((*in_use_.lock())[path].checked_capacity, capacity) == capacity) return;
-  const Result<int64_t> bytes = disk_file_size_of(path, use);
-  if (const Status grown = bytes ? grow_disk_file(disk_file_of(path), *bytes, use) : bytes.error(); !grown)
-    LOG_WARN("volumes", "cannot give " << path << " the size of its claim: " << grown.error().message);
 }
 
 Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse& use) {
@@ -304,6 +292,13 @@ Result<bool> LocalVolumes::is_mounted_from(const std::string& path, const Volume
   if (!TRY(os::find_loop_device(disk_file_of(path)))) return false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) in_use->at(path).inode = file.st_ino;
   return true;
+}
+
+bool LocalVolumes::is_too_small(const VolumeUse& use) {
+  if (use.read_only || is_for_backup(use) || !is_provisioned(use)) return false;
+  const std::string path = local_path_of(use);
+  if (!has_disk_file(path) || copies_.holds(volume_id(use)) || mounts_.has_fault(use)) return false;
+  return is_disk_file_smaller(disk_file_of(path), disk_file_size_of(path, use).value_or(0));
 }
 
 Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {

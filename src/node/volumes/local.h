@@ -42,6 +42,7 @@ class LocalVolumes final : public VolumeDriver {
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
+  bool is_too_small(const VolumeUse& use) override;
   Status tear_down(const VolumeUse& use, bool last) override;
 
   // Deletes the data of a volume of local-path. Enters nothing that is mounted in it.
@@ -55,10 +56,8 @@ class LocalVolumes final : public VolumeDriver {
     std::set<std::string> users;  // "<pod uid>/<name in the pod>"
     ino_t inode = 0;              // of its disk file
     milliseconds interval{0};     // until its next check
-    int64_t checked_capacity = 0;
   };
   Result<ReadyVolume> set_up_provisioned(const std::string& path, const VolumeUse& use);
-  void catch_up_with_expansion(const std::string& path, const VolumeUse& use);
   Result<ReadyVolume> set_up_manual(const std::string& path, const VolumeUse& use);
   void monitor_manual(const std::string& directory, const VolumeUse& use);
   void monitor_directory(const std::string& directory, const VolumeUse& use);
