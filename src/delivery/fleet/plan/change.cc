@@ -52,8 +52,8 @@ void compare_objects(const Package* before, const Package* after, std::span<cons
   if (vanishing == 0) return;
   const std::string what = std::to_string(vanishing) + " of its " + std::to_string(before->objects.size()) + " objects";
   size_t remaining = after ? after->objects.size() : 0;
-  if (remaining == 1 && gitops::may_add_namespace(after->spec) &&
-      json::str(after->objects[0]->value, "kind") == "Namespace")
+  if (remaining == 1 &&
+      gitops::ObjectId::of(after->objects[0]->value).key() == gitops::added_namespace_key(after->spec, "default"))
     remaining = 0;
   if (!after) change.findings.push_back({"prune", "the application is removed, with " + what, false, change.name});
   else if (!gitops::within_prune_limit(json::find(after->spec, "pruneLimit"), vanishing, before->objects.size(),

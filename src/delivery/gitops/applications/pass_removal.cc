@@ -116,10 +116,9 @@ bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const st
   std::set<std::string> keys;
   for (const Leftover& leftover : leftovers)
     if (!leftover.is_undone || !doubt.empty()) keys.insert(leftover.key);
-  std::set<std::string> remaining = object_keys(*current_);
-  if (may_add_namespace(spec_))
-    remaining.erase(ObjectId{"v1", "Namespace", "", json::str(spec_, "targetNamespace", self_.ns)}.key());
-  if (doubt.empty() && record_.allows_removal(keys, remaining.size(), json::find(spec_, "pruneLimit"))) return true;
+  const std::set<std::string> rendered = object_keys(*current_);
+  const size_t remaining = rendered.size() - rendered.count(added_namespace_key(spec_, self_.ns));
+  if (doubt.empty() && record_.allows_removal(keys, remaining, json::find(spec_, "pruneLimit"))) return true;
   // A pass may prune in several parts, and each part changes the token.
   if (confirmed_removals_ && std::ranges::includes(*confirmed_removals_, keys)) return true;
   if (is_confirmed(record_.prune_token(keys))) {
@@ -182,14 +181,13 @@ std::string ApplicationPass::prune(const std::function<bool(const Json& live)>& 
   }
   std::erase_if(leftovers, std::not_fn(is_chosen));
 
-  const bool orphans = std::ranges::contains(json::strings(json::find(spec_, {"argoCD", "syncOptions"})),
-                                             "PrunePropagationPolicy=orphan");
   std::vector<std::string> names;
   for (const Leftover& leftover : leftovers) {
     const std::string name = ObjectId::of(leftover.live).text();
     const Record::Entry* entry = record_.find(ObjectId::of(leftover.live));
     const bool is_child = entry != nullptr && is_undone_child(*entry);
-    if (Status removed = account_.remove(leftover.live, is_child, orphans && !leftover.is_undone); !removed) {
+    if (Status removed = account_.remove(leftover.live, is_child, rules_.orphans_dependents && !leftover.is_undone);
+        !removed) {
       findings_.unpruned = name + ": " + trouble(removed.error()).message;
       continue;
     }

@@ -42,8 +42,10 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
   return percent > 0 && after > 0 && vanishing <= std::max(kAlwaysFew, before * static_cast<size_t>(percent) / 100);
 }
 
-bool may_add_namespace(const Json& spec) {
-  return json::find(spec, "argoCD").contains("managedNamespaceMetadata") || json::boolean(spec, {"fleet", "bundle"});
+std::string added_namespace_key(const Json& spec, const std::string& default_namespace) {
+  if (!json::find(spec, "argoCD").contains("managedNamespaceMetadata") && !json::boolean(spec, {"fleet", "bundle"}))
+    return {};
+  return ObjectId{"v1", "Namespace", "", json::str(spec, "targetNamespace", default_namespace)}.key();
 }
 
 bool have_same_generator(const ObjectId& one, const ObjectId& other) {

@@ -10,8 +10,8 @@ namespace skerry::gitops {
 // Whether `vanishing` of the objects that an Application had `before` may go unconfirmed, if it is to have `after`.
 // `limit` is spec.pruneLimit; null: its default. A share above zero allows three at least, but only 100% leaves none.
 bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size_t after);
-// Whether even an empty rendering of the Application may have its target Namespace, which then does not count `after`.
-bool may_add_namespace(const Json& spec);
+// The key of the target Namespace if even an empty rendering may have it, or else empty. It does not count `after`.
+std::string added_namespace_key(const Json& spec, const std::string& default_namespace);
 
 // Data would go with it, or its annotations ask that it stays.
 bool is_kept(const Json& object);

@@ -94,6 +94,7 @@ ToolRules rules_of(const Json& application) {
   const std::vector<std::string> options = json::strings(json::find(spec, {"argoCD", "syncOptions"}));
   if (std::ranges::count(options, "PruneLast=true") > 0) rules.prunes_before_waiting = rules.prunes_blockers = false;
   if (std::ranges::count(options, "FailOnSharedResource=true") > 0) rules.shares_objects = false;
+  rules.orphans_dependents = std::ranges::contains(options, "PrunePropagationPolicy=orphan");
   const bool is_atomic_bundle = json::boolean(spec, {"fleet", "bundle"}) && json::boolean(spec, "rollback");
   if (is_atomic_bundle) rules.waits = ToolRules::Wait::kAlways;
   return rules;

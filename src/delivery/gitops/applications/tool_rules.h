@@ -30,6 +30,7 @@ struct ToolRules {
   bool prunes_before_waiting = false;  // otherwise when the run has succeeded
   bool prunes_blockers = true;         // see blockers.h
   bool orphans_without_prune = false;  // otherwise a removed object is pruned once spec.prune is set
+  bool orphans_dependents = false;     // of the objects that it prunes
   bool requires_server_dry_run = true;
   bool shares_objects = false;        // with the Application that owns them; otherwise the release is refused
   bool keeps_injected_values = true;  // see drop_filled_placeholders()

@@ -171,9 +171,9 @@ bool is_restorable_secret(const Json& object) {
 }
 
 bool is_detached(const Json& object, const Json& contents) {
+  const Json& keys = json::array_or_empty(json::find(contents, {"releases", kWholeSite, kDetached}));
   return json::str(object, "type") != "kubernetes.io/service-account-token" &&
-         std::ranges::contains(json::strings(json::find(contents, {"releases", kWholeSite, kDetached})),
-                               ObjectId::of(object).key());
+         std::ranges::contains(keys, Json(ObjectId::of(object).key()));
 }
 
 bool has_backed_up_state(const ObjectId& id) {

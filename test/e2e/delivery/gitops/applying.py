@@ -49,10 +49,10 @@ def create(server: Server, kind: str, name: str, ns: str = "default", **spec: An
     server.until(f"the {kind} {name} is created", lambda: server.admin("POST", path, resource(version, kind, name, spec=spec))[0] == 201)
 
 
-def chart_archive(objects: Sequence[Object]) -> bytes:
+def chart_archive(objects: Sequence[Object], more_text: str = "") -> bytes:
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w:gz") as archive:
-        for name, text in {"Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", "templates/all.yaml": documents(*objects)}.items():
+        for name, text in {"Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}", "templates/all.yaml": documents(*objects) + more_text}.items():
             member = tarfile.TarInfo("till/" + name)
             member.size = len(text)
             archive.addfile(member, io.BytesIO(text.encode()))

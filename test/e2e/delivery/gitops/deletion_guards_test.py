@@ -1,10 +1,8 @@
 #!/usr/bin/env python3
 """The settings with which users of Argo CD, Flux and k3s keep objects when something else is removed."""
 import base64
-import io
-import tarfile
 
-from applying import config_map, create, documents
+from applying import chart_archive, config_map, create, documents
 from follower import APPS, CORE, Follower, git
 from lib import check, done
 
@@ -37,16 +35,6 @@ def is_orphan(name):
 def delete(path):
     s.must("DELETE", path)
     s.until(path + " is deleted", lambda: not s.get(path))
-
-
-def packed(template):
-    out = io.BytesIO()
-    with tarfile.open(fileobj=out, mode="w:gz") as archive:
-        for name, text in {"Chart.yaml": CHART, "templates/a.yaml": template}.items():
-            member = tarfile.TarInfo("till/" + name)
-            member.size = len(text)
-            archive.addfile(member, io.BytesIO(text.encode()))
-    return base64.b64encode(out.getvalue()).decode()
 
 
 def chart_says(what, words):
@@ -95,9 +83,9 @@ check(not s.value("released") and is_orphan("released-data"), "deletionPropagati
 
 print("HelmChart")
 s.must("POST", SECRETS, {"metadata": {"name": "values"}, "stringData": {"v": "database: true"}})
-TEMPLATE = documents(config_map("web", "{{ .Values.word }}")) + "\n{{ if .Values.database }}\n---\n" + documents(config_map("database")) + "\n{{ end }}\n"
+ARCHIVE = chart_archive([config_map("web", "{{ .Values.word }}")], "\n{{ if .Values.database }}\n" + documents(config_map("database")) + "\n{{ end }}\n")
 s.must("POST", CHARTS, {"apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": {"name": "till"}, "spec": {
-    "chartContent": packed(TEMPLATE), "targetNamespace": "default", "set": {"word": "one"},
+    "chartContent": base64.b64encode(ARCHIVE).decode(), "targetNamespace": "default", "set": {"word": "one"},
     "valuesSecrets": [{"name": "values", "keys": ["v"], "ignoreUpdates": True}]}})
 s.until("a Secret's values enable an object", lambda: s.value("database"))
 s.must("DELETE", SECRETS + "values")
