@@ -117,45 +117,49 @@ TEST_CASE("controllers: a change to Retain also keeps the claims of pods that we
   CHECK_FALSE(c.get(api::kPersistentVolumeClaims, "data-db-1").is_null());
 }
 
+namespace {
+
+// A ready StatefulSet whose claims are deleted when it is scaled down.
+struct ScaleDown : TestCluster {
+  explicit ScaleDown(int replicas) {
+    REQUIRE(eventually([&] { return !get(api::kServiceAccounts, "default").is_null(); }));
+    Json set = set_with_claims(replicas, "ok");
+    set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] = "Delete";
+    must_create(api::kStatefulSets, set);
+    REQUIRE(settles([&] { return status("readyReplicas") == replicas; }));
+  }
+  int64_t status(const char* field) { return json::integer(get(api::kStatefulSets, "db"), {"status", field}); }
+  bool is_owned(const char* claim) {
+    return json::find(get(api::kPersistentVolumeClaims, claim), "metadata").contains("ownerReferences");
+  }
+  void scale_to_one() {
+    REQUIRE(client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge, {{"spec", {{"replicas", 1}}}}));
+  }
+  void fail_first_pod() {
+    const Json failing = Json::parse(R"({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})");
+    REQUIRE(client->patch(api::kPods, "default", "db-0", api::PatchType::kMerge, failing, "status"));
+  }
+};
+
+}  // namespace
+
 TEST_CASE("controllers: surplus pods do not own their claims while a scale-down is blocked") {
-  TestCluster c;
-  REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
-  Json set = set_with_claims(2, "ok");
-  set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] = "Delete";
-  c.must_create(api::kStatefulSets, set);
-  const auto status = [&](const char* field) {
-    return json::integer(c.get(api::kStatefulSets, "db"), {"status", field});
-  };
-  const auto is_owned = [&] {
-    return json::find(c.get(api::kPersistentVolumeClaims, "data-db-1"), "metadata").contains("ownerReferences");
-  };
-  REQUIRE(c.settles([&] { return status("readyReplicas") == 2; }));
-  const Json failing =
-      json::parse_json(R"({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})").value();
-  REQUIRE(c.client->patch(api::kPods, "default", "db-0", api::PatchType::kMerge, failing, "status"));
-  REQUIRE(c.eventually([&] { return status("readyReplicas") == 1; }));
-  REQUIRE(c.client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge, {{"spec", {{"replicas", 1}}}}));
-  REQUIRE(c.eventually([&] { return status("observedGeneration") == 2; }));
-  CHECK_FALSE(is_owned());
+  ScaleDown c(2);
+  c.fail_first_pod();
+  REQUIRE(c.eventually([&] { return c.status("readyReplicas") == 1; }));
+  c.scale_to_one();
+  REQUIRE(c.eventually([&] { return c.status("observedGeneration") == 2; }));
+  CHECK_FALSE(c.is_owned("data-db-1"));
   CHECK(c.settles([&] { return c.get(api::kPersistentVolumeClaims, "data-db-1").is_null(); }));
 }
 
 TEST_CASE("controllers: surplus pods give their claims back when a scale-down becomes blocked") {
-  TestCluster c;
-  REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
-  Json set = set_with_claims(3, "ok");
-  set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] = "Delete";
-  c.must_create(api::kStatefulSets, set);
-  const auto is_owned = [&](const char* claim) {
-    return json::find(c.get(api::kPersistentVolumeClaims, claim), "metadata").contains("ownerReferences");
-  };
-  REQUIRE(c.settles([&] { return json::integer(c.get(api::kStatefulSets, "db"), {"status", "readyReplicas"}) == 3; }));
-  REQUIRE(c.client->patch(api::kStatefulSets, "default", "db", api::PatchType::kMerge, {{"spec", {{"replicas", 1}}}}));
-  REQUIRE(c.eventually([&] { return is_owned("data-db-1") && api::is_pod_deleting(c.get(api::kPods, "db-2")); }));
-  const Json failing = Json::parse(R"({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})");
-  REQUIRE(c.client->patch(api::kPods, "default", "db-0", api::PatchType::kMerge, failing, "status"));
-  CHECK(c.eventually([&] { return !is_owned("data-db-1"); }));
-  CHECK(is_owned("data-db-2"));
+  ScaleDown c(3);
+  c.scale_to_one();
+  REQUIRE(c.eventually([&] { return c.is_owned("data-db-1") && api::is_pod_deleting(c.get(api::kPods, "db-2")); }));
+  c.fail_first_pod();
+  CHECK(c.eventually([&] { return !c.is_owned("data-db-1"); }));
+  CHECK(c.is_owned("data-db-2"));
 }
 
 TEST_CASE("controllers: a Pending pod with a terminating claim blocks neither the status nor a scale-down") {
