@@ -29,15 +29,6 @@ std::string unescape(std::string_view text) {
   return out;
 }
 
-// The mount table has no links in its paths. The last component is not looked at: it may be the mount point of a file
-// server that does not answer, or a link that a pod has planted.
-std::string as_in_mount_table(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  if (slash == 0 || slash == std::string::npos) return path;
-  const std::string parent = real_path(path.substr(0, slash));
-  return (parent == "/" ? "" : parent) + path.substr(slash);
-}
-
 // Commas separate the options of overlayfs, and colons its lower directories.
 std::string escape_overlay_path(const std::string& path) {
   std::string escaped;
@@ -49,6 +40,15 @@ std::string escape_overlay_path(const std::string& path) {
 }
 
 }  // namespace
+
+// The mount table has no links in its paths. The last component is not looked at: it may be the mount point of a file
+// server that does not answer, or a link that a pod has planted.
+std::string as_in_mount_table(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  if (slash == 0 || slash == std::string::npos) return path;
+  const std::string parent = real_path(path.substr(0, slash));
+  return (parent == "/" ? "" : parent) + path.substr(slash);
+}
 
 std::vector<MountEntry> parse_mountinfo(std::string_view text) {
   std::vector<MountEntry> entries;

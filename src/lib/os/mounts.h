@@ -21,6 +21,7 @@ struct MountEntry {
 // Lines of /proc/<pid>/mountinfo; malformed ones are left out.
 std::vector<MountEntry> parse_mountinfo(std::string_view text);
 Result<std::vector<MountEntry>> list_mounts();
+std::string as_in_mount_table(const std::string& path);  // As MountEntry::mount_point would have it.
 Result<bool> has_mount_at(const std::string& path);
 bool is_mount_point(const std::string& path);  // Also false if the mount table cannot be read.
 

@@ -1,10 +1,12 @@
 #include "node/volumes/csi/mounter.h"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "kube/api/storage.h"
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
+#include "lib/os/mounts.h"
 #include "node/common/files.h"
 #include "node/plugins/grpc/status.h"
 #include "node/volumes/csi/mount_list.h"
@@ -29,10 +31,24 @@ std::string record_text(const api::CsiVolume& volume) {
   return json::dump({{"driverName", volume.driver}, {"volumeHandle", volume.handle}});
 }
 
-// An inline volume may have the name of a PersistentVolume of the same pod.
+// An inline volume may have the name of a PersistentVolume of the same pod. After a migration, the record is kubelet's.
 bool is_of_another(const Place& place, const api::CsiVolume& volume) {
-  const auto record = read_file(place.record);
-  return record && *record != record_text(volume);
+  const Json record = json::parse_json(read_file(place.record).value_or("")).value_or(Json());
+  return json::str(record, "driverName", volume.driver) != volume.driver ||
+         json::str(record, "volumeHandle", volume.handle) != volume.handle;
+}
+
+// A disk that is detached while it is mounted here could get a second writer on another node.
+Status check_no_other_mount(const std::string& staging_path) {
+  const std::vector<os::MountEntry> mounts = TRY(os::list_mounts());
+  const auto staged = std::ranges::find(mounts, os::as_in_mount_table(staging_path), &os::MountEntry::mount_point);
+  if (staged == mounts.end() || !staged->source.starts_with("/dev/")) return {};
+  const std::string root = staged->root == "/" ? "/" : staged->root + "/";
+  for (const os::MountEntry& other : mounts)
+    if (other.source == staged->source && (other.root + "/").starts_with(root) &&
+        !other.mount_point.contains("/plugins/kubernetes.io/csi/"))
+      return Error(Reason::kConflict, "it is still mounted at " + other.mount_point + ". Unmount it there");
+  return {};
 }
 
 // Never looks into the place: what is mounted there, or lies there, is somebody's data.
@@ -100,7 +116,8 @@ Status Mounter::expand(const VolumeUse& use, int64_t bytes) {
   const std::string driver = volume_of(use).driver;
   const Places places = TRY(places_of(node_.options.kubelet_dir, use));
   const Abilities abilities = TRY(abilities_of(driver));
-  if (!abilities.contains(Ability::kExpand)) return {};  // its controller has done all
+  if (!abilities.contains(Ability::kExpand))
+    return Error(Reason::kInvalid, "NodeExpand is not supported by the CSI driver " + driver);
   Json request = request_for(use, places, abilities);
   request["volume_path"] = places.target.path;
   request["capacity_range"]["required_bytes"] = bytes;
@@ -119,6 +136,7 @@ Status Mounter::unstage(const VolumeUse& use) {
   const api::CsiVolume volume = volume_of(use);
   const auto places = places_of(node_.options.kubelet_dir, use);
   if (!places) return {};
+  TRY(check_no_other_mount(places->staging.path));
   staged_.lock()->erase(
       places->staging.path);  // After a failure its state is unknown, so the next pod stages it again.
   TRY(vacate(places->staging, volume, kUnstage, request_for(use, *places, {Ability::kStage})));

@@ -11,7 +11,7 @@ from csi_sidecars import ATTACHMENTS, CLAIMS, STORAGE, VOLUMES, Sidecars
 
 PODS, NODES = "/api/v1/namespaces/default/pods/", "/api/v1/nodes/"
 own_mounts()
-sh("mount", "-t", "tmpfs", "none", "/var/lib")
+sh("mount", "-t", "tmpfs", "/dev/folders", "/var/lib")  # The name makes it look like a disk.
 KUBELET, DATA = "/var/lib/kubelet", "/var/lib/folders/"
 SOCKET = KUBELET + "/plugins/folders/csi.sock"
 
@@ -116,6 +116,10 @@ check(get(NODES + s.name)["metadata"]["labels"].get(ZONE) == "shop", "the node h
 
 # ---- a claim, for two pods
 volume = claim("books")
+STAGING = "%s/plugins/kubernetes.io/csi/%s/%s/" % (KUBELET, NAME, hashlib.sha256(volume.encode()).hexdigest())
+os.makedirs(STAGING)
+with open(STAGING + "vol_data.json", "w") as record:  # as kubelet leaves it in a migration
+    print(json.dumps({"driverName": NAME, "seLinuxMountContext": "", "volumeHandle": volume}), file=record)
 run("writer", "echo start >>/v/starts", "books", securityContext={"runAsUser": 1000, "fsGroup": 2000})
 wait("a pod that is not root writes into the driver's volume", lambda: read(volume + "/starts") == "start\n")
 run("reader", "cat /v/starts", "books")
@@ -206,6 +210,17 @@ agent.wait()
 os.remove(DATA + "stuck")
 boot()
 wait("it is unstaged after a restart", lambda: len(calls("unstage", volume)) > unstaged and not get(NODES + s.name)["status"].get("volumesInUse"))
+
+# ---- an administrator has mounted the volume elsewhere
+run("last", "cat /v/starts", "books")
+wait("a pod gets the volume", lambda: pods.log(s, "last").startswith("start\n"))
+elsewhere, unstaged = temp_dir(), len(calls("unstage", volume))
+sh("mount", "--bind", "--make-private", STAGING + "globalmount", elsewhere)
+remove("last")
+wait("the other mount is reported", lambda: told("last FailedUnMount", "still mounted at " + elsewhere))
+check(len(calls("unstage", volume)) == unstaged, "the volume stays staged")
+sh("umount", elsewhere)
+wait("until it is unmounted there", lambda: not get(NODES + s.name)["status"].get("volumesInUse"))
 
 # ---- everything is removed
 s.must("DELETE", CLAIMS.rstrip("/"))
