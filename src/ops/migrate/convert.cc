@@ -121,8 +121,9 @@ void mark_installed_chart(const ClusterFacts& cluster, const api::Object& object
   const std::string ns = json::str(chart, {"spec", "targetNamespace"}, object.meta().ns);
   const std::string prefix = ns + "/sh.helm.release.v1." + object.meta().name + ".v";
   std::pair<int64_t, bool> newest;  // the revision, and whether it is deployed
-  for (const api::ObjectPtr& secret : cluster.objects(api::kSecrets)) {
-    const std::string key = secret->key(), *status = api::find_label(secret->meta().labels, "status");
+  const bool uses_config_maps = json::str(chart, {"spec", "driver"}) == "configmap";
+  for (const api::ObjectPtr& record : cluster.objects(uses_config_maps ? api::kConfigMaps : api::kSecrets)) {
+    const std::string key = record->key(), *status = api::find_label(record->meta().labels, "status");
     if (key.starts_with(prefix))
       newest = std::max(newest,
                         {parse_int(key.substr(prefix.size())).value_or(0), status != nullptr && *status == "deployed"});

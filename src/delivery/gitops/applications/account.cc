@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "delivery/gitops/applications/blockers.h"
+#include "delivery/gitops/applications/crd_fields.h"
 #include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/job_results.h"
@@ -13,6 +14,7 @@
 #include "delivery/render/objects.h"
 #include "delivery/route_split/split.h"
 #include "kube/api/application.h"
+#include "kube/api/built_in_crd.h"
 #include "kube/api/pod.h"
 #include "kube/api/scaled_object.h"
 #include "kube/api/selector.h"
@@ -288,6 +290,7 @@ void Account::use_release(const Release& release, const std::string& occasion, J
   rewritten_ = std::move(rewritten);
   rolls_back_ = occasion == "rollback";
   autoscaled_.clear();
+  if (!json::find(application_, "spec").contains("argoCD")) bundled_crds_ = bundled_crds_of(release);
   for (const Release::Item& item : release.items) {
     if (!item.id.is("autoscaling", "HorizontalPodAutoscaler") && !item.id.is("keda.sh", "ScaledObject")) continue;
     const Json target = json::find(item.object(), {"spec", "scaleTargetRef"});
@@ -377,14 +380,20 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (mend && creates) out.live = TRY(apply(with_extended_ttl(item.object()), secretive));
     return out;
   }
+  const bool is_crd = item.id.is("apiextensions.k8s.io", "CustomResourceDefinition");
+  const bool is_bundled_crd = is_crd && bundled_crds_.contains(item.id.name);
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
     const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
+    out.is_contested = is_crd && !is_bundled_crd && !is_moving && lacks_fields_of(out.live, item.object());
     if (item.id.is_foundation()) return out;
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
+  if (is_bundled_crd && !owns(out.live) && !api::is_unchanged_built_in((*stored)->meta()) &&
+      lacks_fields_of(item.object(), out.live))
+    return out;
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);

@@ -113,7 +113,8 @@ class Account {
   client::Client* client_ = nullptr;
   bool rolls_back_ = false;
   Json rewritten_;
-  std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
+  std::set<std::string> autoscaled_;    // ObjectId::text() of the targets of the release's autoscalers
+  std::set<std::string> bundled_crds_;  // bundled_crds_of() the release
   bool ignores_unknown_fields_ = false;
   std::set<std::string> ignored_fields_;
 };

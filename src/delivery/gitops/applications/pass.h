@@ -67,6 +67,7 @@ class ApplicationPass {
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
+    bool rendered_after_wait = false;
     Backoff renders{seconds(2), seconds(1800)};
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
@@ -151,6 +152,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
+  bool repeats_lookups(const Release& latest);
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
   bool has_relevant_health(const Release::Item& item) const;
@@ -335,6 +337,7 @@ class ApplicationPass {
   Intent intent_;
   bool waits_for_others_ = false;
   bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched
+  bool has_rendered_ = false;                            // latest_, in this pass
   bool timed_out_ = false;                               // the current step
   std::vector<Json> blocked_services_;                   // manifests that wait for the address of another Service
   std::vector<Json> unschedulable_workloads_;            // that this release has created

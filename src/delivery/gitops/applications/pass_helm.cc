@@ -38,8 +38,12 @@ Result<HelmHistory> ApplicationPass::helm_history(const std::string& ns, const s
 Result<int64_t> ApplicationPass::next_helm_revision(const std::string& ns, const std::string& name) {
   const auto history = helm_history(ns, name);
   if (!history && is_server_failure(history.error())) return history.error();
-  if (record_.healthy.empty() && !(history && history->was_installed_by_another())) return 1;
-  return std::max(record_.run, history ? history->last_version() : 0) + 1;
+  if (record_.healthy.empty() && record_.occasion != "upgrade") {
+    const bool reinstalls = rules_.reinstalls_failed_release;
+    if (!history || (!history->was_installed_by_another(!reinstalls) && !TRY(history->is_recorded_in_config_maps())))
+      return 1;
+  }
+  return std::max({int64_t{1}, record_.run, history ? history->last_version() : 0}) + 1;
 }
 
 // As with `helm upgrade --install`, a release that Helm has installed does not run its install hooks again.

@@ -151,7 +151,18 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);
+  has_rendered_ = true;
   return release;
+}
+
+// True if a release that has waited is rendered again first. A Secret that `lookup` missed may have been restored
+// since.
+bool ApplicationPass::repeats_lookups(const Release& latest) {
+  if (!latest.looked_up || has_rendered_ || std::exchange(memory_.rendered_after_wait, true)) return false;
+  memory_.rendered_for = record_.inputs = "";
+  again_in(milliseconds(1));
+  hinder("DependencyNotReady", "its chart is being rendered again after a wait", false);
+  return true;
 }
 
 // The APIs that have appeared since a chart looked for them. They count only once its release is installed.

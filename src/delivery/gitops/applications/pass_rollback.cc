@@ -37,7 +37,7 @@ Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const 
   unhealthy_.clear();
   drift_.clear();
   again_in(milliseconds(1));  // for what differs from the Source now
-  remove_unstarted_hook();
+  if (remove_unstarted_hook() && record_.retry_at.empty() && !record_.tool.empty()) schedule_retry();
   record_.catches_up = false;
   announce_rollback_to(*healthy);
   TRY(begin(record_.healthy, std::move(*healthy), "rollback", {}));

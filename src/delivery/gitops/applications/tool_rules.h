@@ -19,6 +19,7 @@ struct ToolRules {
   bool updates_install_hooks = false;             // see is_updated_in_place()
   bool reruns_completed_hooks = true;             // even if their delete policy lacks before-hook-creation
   bool deletes_earlier_hooks_on_failure = false;  // those with hook-succeeded
+  bool reinstalls_failed_release = false;         // one whose installation by Helm has failed; otherwise it is upgraded
   enum class FailedDeleteHook { kContinues, kOrphans, kBlocks };
   FailedDeleteHook failed_delete_hook = FailedDeleteHook::kContinues;
 

@@ -55,11 +55,20 @@ std::string HelmHistory::secret_name(int64_t version) const {
 
 std::string HelmHistory::secret_key(int64_t version) const { return api::make_key(ns_, secret_name(version)); }
 
-bool HelmHistory::was_installed_by_another() const {
+bool HelmHistory::was_installed_by_another(bool counts_failure) const {
   return !entries_.empty() && entries_.back().status != "uninstalled" &&
          std::ranges::any_of(entries_, [&](const Entry& entry) {
+           if (counts_failure && entry.writer.empty() && is_live_status(entry.status)) return true;
            return entry.writer != uid_ && (entry.status == "deployed" || entry.status == "superseded");
          });
+}
+
+Result<bool> HelmHistory::is_recorded_in_config_maps() const {
+  api::Options options;
+  options.label_selector = "owner=helm,status=deployed,name=" + name_;
+  const Result<api::List> records = client_->list(api::kConfigMaps, ns_, std::move(options));
+  if (!records && !records.error().is(Reason::kForbidden)) return records.error();
+  return records && !records->items.empty();
 }
 
 Result<Json> HelmHistory::last_record_of_helm() const {
@@ -85,10 +94,15 @@ Status HelmHistory::record(const Release& release, Wanted wanted) {
   Entry& last = entries_.back();
   if (last.writer != uid_ || !is_live_status(last.status)) return {};
   TRY(set_status(last, wanted.revision.status));
+  // As in Helm, it stays however many failures follow, because `helm rollback` needs it.
+  int64_t last_deployed = 0;
+  for (const Entry& entry : entries_)
+    if (entry.status == "deployed") last_deployed = entry.version;
   for (size_t i = 0; i + 1 < entries_.size(); ++i) {
     Entry& entry = entries_[i];
     const bool has_failed = wanted.follows_failure && i + 2 == entries_.size() && entry.writer == uid_;
-    if (i + kMostHelmRevisions < entries_.size()) TRY(client_->remove(api::kSecrets, ns_, entry.secret->meta().name));
+    if (i + kMostHelmRevisions < entries_.size() && entry.version != last_deployed)
+      TRY(client_->remove(api::kSecrets, ns_, entry.secret->meta().name));
     else if (entry.status.starts_with("pending-")) TRY(set_status(entry, "failed"));
     else if (entry.status == "deployed" && has_failed) TRY(set_status(entry, "failed"));
     else if (entry.status == "deployed" && last.status == "deployed") TRY(set_status(entry, "superseded"));

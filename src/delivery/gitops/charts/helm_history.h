@@ -21,7 +21,10 @@ class HelmHistory {
   int64_t last_version() const { return entries_.empty() ? 0 : entries_.back().version; }
   std::string secret_key(int64_t version) const;  // "namespace/name"
   // Whether Helm or another Application has installed the release and not uninstalled it.
-  bool was_installed_by_another() const;
+  // With `counts_failure`, so does an installation by Helm that has failed or was interrupted: its pods may hold data.
+  bool was_installed_by_another(bool counts_failure) const;
+  // Whether it is installed with Helm's configmap driver. False if the account may not read ConfigMaps.
+  Result<bool> is_recorded_in_config_maps() const;
   // The newest revision that this Application has not written, if Helm wrote it. Otherwise null.
   Result<Json> last_record_of_helm() const;
 

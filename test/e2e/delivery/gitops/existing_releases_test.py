@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""Charts that meet what exists already: Helm's records, CRDs of others, and a Secret that is restored during a wait."""
+import base64
+
+from applying import CHARTS, apply_chart, chart_archive, config_map, documents, finish_pods, job, resource
+from follower import APPS, CORE, Follower, git
+from lib import check, done
+
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+SMALL, LARGE = ["name"], ["name", "size"]
+
+
+def chart(name, *objects, **files):
+    return {f"{name}/Chart.yaml": f"{{apiVersion: v2, name: {name}, version: 1.0.0}}", f"{name}/templates/a.yaml": documents(*objects),
+            **{f"{name}/{directory}/b.yaml": text for directory, text in files.items()}}
+
+
+def phases(name):
+    return [config_map(name, "{{ .Release.IsUpgrade }}"), config_map(name + "-installed", notes={"helm.sh/hook": "pre-install"})]
+
+
+def crd(plural, fields):
+    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {name: {"type": "string"} for name in fields}}}}
+    return resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", plural + ".example.com", spec={
+        "group": "example.com", "scope": "Namespaced", "names": {"plural": plural, "kind": plural.title()[:-1]},
+        "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]})
+
+
+def fields_of(plural):
+    return sorted(s.get(CRDS + plural + ".example.com")["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"])
+
+
+def record(name, version, status, kind="secrets"):
+    labels = {"owner": "helm", "name": name, "version": str(version), "status": status}
+    s.must("POST", CORE + kind, {"metadata": {"name": f"sh.helm.release.v1.{name}.v{version}", "labels": labels}})
+
+
+def install(name, reason="Synced", **spec):
+    assert s.make("Application", name, source="work", path=name, targetNamespace="default", **spec) == 201
+    return s.becomes(f"{name}: {reason}", reason, name=name)
+
+
+def slow_hook(result):
+    return job("migrate", result, {"helm.sh/hook": "pre-upgrade"})
+
+
+PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
+{apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
+git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
+            **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
+            "newer/a.yaml": documents(crd("shelves", LARGE))})
+s = Follower()
+runs = finish_pods(s)
+s.make("Source", "work", git={"url": git.url()})
+s.until("HelmCharts are served", lambda: s.get(CHARTS))
+
+print("Helm's records")
+record("timedout", 1, "failed")
+install("timedout")
+check(s.value("timedout") == "true" and not s.value("timedout-installed"), "an installation that timed out in Helm is upgraded")
+record("mapped", 1, "deployed", "configmaps")
+s.becomes("a HelmChart with the configmap driver", "Synced", apply_chart(s, "mapped", chart_archive(phases("mapped")), driver="configmap"), "helm-mapped")
+check(s.value("mapped") == "true" and not s.value("mapped-installed"), "is upgraded too")
+for version in range(1, 12):
+    record("failing", version, "deployed" if version == 1 else "failed")
+apply_chart(s, "failing", chart_archive([*phases("failing"), slow_hook("Failed")]), failurePolicy="abort")
+s.until("old revisions are deleted after many failures", lambda: not s.get(CORE + "secrets/sh.helm.release.v1.failing.v2"))
+check(s.get(CORE + "secrets/sh.helm.release.v1.failing.v1"), "but not the last one that was deployed")
+s.must("DELETE", CORE + "secrets/sh.helm.release.v1.failing.v1")
+s.becomes("the chart is corrected", "Synced", apply_chart(s, "failing", chart_archive(phases("failing")), failurePolicy="abort"), "helm-failing")
+check(s.value("failing") == "true", "and rendered as an upgrade even without that revision")
+
+print("CRDs")
+s.must("POST", CRDS, crd("tills", LARGE))
+s.must("POST", CRDS, crd("scales", SMALL))
+install("older")
+check(fields_of("tills") == LARGE, "a chart's older CRD does not replace that of somebody else")
+check(fields_of("scales") == LARGE, "a newer one does")
+install("newer", "SharedObject")
+s.push({"older/crds/b.yaml": documents(crd("tills", SMALL), crd("scales", LARGE))})
+s.until("the newer definition is applied once the other is removed", lambda: fields_of("shelves") == LARGE)
+
+print("lookup")
+install("restored", "Suspended", suspend=True)
+restored = {"p": base64.b64encode(b"from the backup").decode()}
+s.must("POST", CORE + "secrets", {"metadata": {"name": "password"}, "data": restored})
+s.patch(APPS + "restored", {"spec": {"suspend": False}})
+s.becomes("the Application is resumed", "Synced", name="restored")
+check(s.get(CORE + "secrets/password")["data"] == restored, "and keeps the Secret that was restored meanwhile")
+
+print("a hook that cannot start")
+install("pulls", timeout="3s", rollback=True, retry={"limit": 1, "backoff": {"duration": "1s"}})
+earlier = runs.count("migrate")
+s.push({"pulls/templates/hook.yaml": documents(slow_hook("Pending"))})
+s.until("it is tried again after the rollback", lambda: runs.count("migrate") == earlier + 2)
+done()
