@@ -94,7 +94,8 @@ agent::NetworkSettings node_network_settings(const Options& options, const Layou
           .cni_conf_dir = options.text("cni-conf-dir"),
           .proxy_mode = options.text("service-proxy"),
           .policy_engine = options.text("policy-engine"),
-          .fitness = config.fitness};
+          .fitness = config.fitness,
+          .request_restart = request_restart};
 }
 
 }  // namespace skerry::app

@@ -113,6 +113,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     TRY(take_ranges(config_.pod_cidr));
     TRY(find_overlaps());
     TRY(bridge_.set_up(ways_.ranges.own, 0));
+    TRY(bridge_.remove_former_ranges(config_.cluster_cidrs));
     link_watch_ = TRY(KernelWatch::links(
         std::bind_front(may_be_damage, veth_prefix(config_.instance, config_.has_conventional_veths)), [this] {
           std::lock_guard lock(mutex_);
@@ -149,9 +150,11 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     if (!written_) TRY(write_table());
     Pod pod{netns_path, {}, netns_cookie(netns_path)};
     const std::vector<IpAddress> reserved = reserved_addresses();
+    const std::string veth = veth_of(pod_uid);
+    // A running pod whose address is not of this range must lose it, together with its routes.
+    if (!pools_[0].taken().contains(pod_uid)) TRY(links_.remove(veth));
     for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid, reserved)));
     TRY(follow_forwards());
-    const std::string veth = veth_of(pod_uid);
     if (auto done = bridge_.connect(veth, netns_path, pod.addresses); !done) {
       forget(pod_uid);
       (void)links_.remove(veth).has_value();

@@ -122,6 +122,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     if (active_) look();
   }
 
+  std::string fault() const override { return *fault_.lock(); }
+
   MeshFeed& mesh() override { return mesh_; }
 
   bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
@@ -193,9 +195,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     }
     if (key == kIdentitiesKey && in_force_ && view_.is_plan_current()) return client::Outcome{};
     const Result<bool> done = enforce();
-    const std::string trouble = done ? "" : done.error().message;
-    if (std::exchange(trouble_, trouble) != trouble && !done)
-      LOG_ERROR("policy", "network policies are not enforced: " << trouble);
+    const std::string fault = done ? "" : "network policies are not enforced: " + done.error().message;
+    if (std::exchange(*fault_.lock(), fault) != fault && !done) LOG_ERROR("policy", fault);
     return client::Outcome{done ? seconds(0) : kWriteAgain};
   }
 
@@ -299,6 +300,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   uint64_t version_ = 0;                  // counts them
   std::map<std::string, MonoTime> waiting_;
 
+  Guarded<std::string> fault_;
+
   Mutex turn_;  // one writes at a time; taken before mutex_, guards all below
   Firewall firewall_;
   bool lifted_ = false, mending_ = false;
@@ -306,7 +309,6 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   bool in_force_ = false;    // the kernel has the view's last plan
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
-  std::string trouble_;
 };
 
 }  // namespace

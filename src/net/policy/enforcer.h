@@ -49,6 +49,7 @@ class Enforcer {
   // Error tells why it must not start; ask again later.
   virtual Result<bool> admit(const Json& pod, const std::vector<std::string>& addresses) = 0;
   virtual void release(const std::string& uid) = 0;
+  virtual std::string fault() const = 0;  // why the last write of the rules has failed, or empty
 
   virtual MeshFeed& mesh() = 0;
 

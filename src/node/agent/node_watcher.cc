@@ -86,7 +86,13 @@ void NodeWatcher::record_schedulable(bool schedulable) {
 
 void NodeWatcher::ensure_network(const std::string& pod_cidrs) {
   const MutexLock lock(network_mutex_);
-  if (network_ != nullptr) return;
+  const std::string first = pod_cidrs.substr(0, pod_cidrs.find(','));
+  if (const std::string before = std::exchange(first_pod_cidr_, first); network_ != nullptr) {
+    if (before == first) return;
+    LOG_WARN("agent", "the node's pod CIDR has changed from " << before << " to " << first << "; restarting Skerry");
+    provider_.restart_for_new_pod_cidr();
+    return;
+  }
   const auto created = provider_.create_pod_network(pod_cidrs);
   if (!created) {
     LOG_ERROR("agent", "cannot create the pod network " << pod_cidrs << ": " << created.error().message);
@@ -120,7 +126,9 @@ void NodeWatcher::update_routes() {
   const MutexLock lock(network_mutex_);
   if (network_ == nullptr) return;
   other_nodes_.tell(*network_);
-  const std::string fault = network_->trouble();
+  std::string fault = network_->trouble();
+  if (const std::string policies = provider_.policy_fault(); !policies.empty())
+    fault += (fault.empty() ? "" : "; ") + policies;
   if (std::exchange(reported_fault_, fault) == fault) return;
   core_.status().set_network_trouble(fault);
   if (!fault.empty()) core_.events().record_for_node("Warning", "PodNetworkNotWhole", fault);

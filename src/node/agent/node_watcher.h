@@ -46,6 +46,7 @@ class NodeWatcher {
 
   Mutex network_mutex_;  // It is held across slow calls, so watch handlers must not take it.
   network::PodNetwork* network_ GUARDED_BY(network_mutex_) = nullptr;
+  std::string first_pod_cidr_ GUARDED_BY(network_mutex_);  // Of network_. A second family needs no restart.
   std::string reported_fault_ GUARDED_BY(network_mutex_);
 
   Mutex mutex_;

@@ -45,6 +45,8 @@ class NodeNetwork final : public NetworkProvider {
 
   Result<network::PodNetwork*> create_pod_network(const std::string& pod_cidrs) override EXCLUDES_LOCK(mutex_);
   void start_services(network::PodNetwork& network) override EXCLUDES_LOCK(mutex_);
+  void restart_for_new_pod_cidr() override { settings_.request_restart(); }
+  std::string policy_fault() const override { return policies_->fault(); }
   Result<bool> admit_pod(const Json& pod, const std::vector<std::string>& addresses) override;
   void release_pod(const std::string& uid) override;
 

@@ -1,6 +1,7 @@
 // NetworkSettings: the settings of a node's pod network, network policies, DNS server and service proxy.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ struct NetworkSettings {
   std::string cni_conf_dir;               // If set, CNI plugins provide the pod network whatever the cluster uses.
   std::string proxy_mode, policy_engine;  // Each is "auto", "ebpf" or "nftables".
   std::shared_ptr<balancer::NodeFitness> fitness;  // The node reports to it. Required.
+  std::function<void()> request_restart;           // Of the process; pods keep running. Required.
 };
 
 }  // namespace skerry::agent

@@ -177,7 +177,7 @@ bool SandboxSetup::create(PodSync& sync, uint32_t attempt) {
   }
   if (!handler) return fail(sync, handler.error());
   if (const auto sandbox = run_pod_sandbox(sync, attempt, *handler); !sandbox) return fail(sync, sandbox.error());
-  attached_ = false;
+  attached_ = detached_ = false;
   if (sync.seen.sandbox)
     sync.record_event("Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
   return true;
@@ -275,9 +275,18 @@ bool SandboxSetup::stop(PodSync& sync) {
     sync.requeue_after(seconds(1));
   }
   sync.seen.sandbox->state = runtime::SandboxState::kNotReady;
-  (void)network_.detach(sync.uid());
   attached_ = false;
+  detach(sync);
   return stopped.has_value();
+}
+
+void SandboxSetup::release_addresses(const PodSync& sync) {
+  if (!detached_) detach(sync);
+}
+
+void SandboxSetup::detach(const PodSync& sync) {
+  const bool has_network = network_.get() != nullptr;
+  detached_ = network_.detach(sync.uid()).has_value() && has_network;
 }
 
 // Always returns false.

@@ -63,8 +63,11 @@ class SandboxSetup {
   const std::string& network_fault() const { return network_fault_; }
   // Stops a ready sandbox and detaches it from the network.
   bool stop(PodSync& sync);
+  // For a pod that has finished. Its sandbox may have ended in a power cut, or before the pod network existed.
+  void release_addresses(const PodSync& sync);
 
  private:
+  void detach(const PodSync& sync);
   void wait_for_network(PodSync& sync);
   bool waits_for_definition(PodSync& sync);
   Result<bool> join_pod_network(PodSync& sync);
@@ -74,7 +77,7 @@ class SandboxSetup {
   const NetworkGate& network_;
   std::optional<MonoTime> no_network_since_, no_definition_since_;
   NetworkStatus network_status_;
-  bool attached_ = false, files_stale_ = false;
+  bool attached_ = false, detached_ = false, files_stale_ = false;
   std::string network_fault_;
 };
 

@@ -199,7 +199,12 @@ Plan PodWorker::plan_round(PodSync& sync) {
 // Returns whether a sandbox or a container has started, which is worth another round.
 bool PodWorker::act(PodSync& sync, const Plan& plan) {
   stopper_.stop(sync, plan.kill, plan.kill_later);
-  if (plan.ending || !volumes_.prepare(sync, record_->take_volumes_stale())) return false;
+  if (plan.ending) return false;
+  if (!volumes_.prepare(sync, record_->take_volumes_stale())) {
+    // Containers that outlived the agent need their host ports and network policies nonetheless.
+    if (!plan.new_sandbox && sync.seen.sandbox_ready() && sync.seen.any_running()) sandbox_.attach(sync);
+    return false;
+  }
   // A start in a frozen pod would block one of the threads that all pods share.
   const auto thawed = sync.deps.keep_thawed ? sync.deps.keep_thawed(sync.uid()) : nullptr;
   if (sync.deps.keep_thawed && !thawed) {
@@ -315,6 +320,7 @@ bool PodWorker::clean_up(const PodSync& sync) {
 }
 
 void PodWorker::release_resources(const PodSync& sync) {
+  sandbox_.release_addresses(sync);
   if (std::exchange(released_, true)) return;
   sync.deps.devices.release(sync.uid());
   tear_down_volumes(sync.deps.volumes, sync.uid());
