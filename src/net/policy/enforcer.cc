@@ -7,6 +7,7 @@
 #include "kube/api/corev1.h"
 #include "kube/client/controller.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 #include "net/podnet/names.h"
 #include "net/policy/catch_up.h"
 #include "net/policy/charter.h"
@@ -19,6 +20,8 @@ namespace {
 // kEnforced: the mirror is complete enough to begin from without the server. kLifted: it has been told that there is
 // nothing to enforce. None: it knows nothing, as in a cluster that never had a policy, or after the mirror was lost.
 constexpr char kStateNote[] = "policy-state", kEnforced[] = "enforced", kLifted[] = "lifted";
+// How many policies were last enforced. A mirror that starts with fewer has lost rows.
+constexpr char kCountNote[] = "policy-count";
 // And a uid: its identity, so that a starting skerry has all pods at once.
 constexpr std::string_view kPodNote = "policy-pod/";
 constexpr seconds kSilentWait{10}, kWriteAgain{2}, kMendProgram{5};
@@ -41,6 +44,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (active_ && after && (!before || before->meta().labels != after->meta().labels)) look();
     });
     for (auto& [key, value] : parts_.load_notes(kStateNote)) state_ = value;
+    for (auto& [key, value] : parts_.load_notes(kCountNote)) noted_count_ = parse_int(value).value_or(0);
     for (auto& [key, value] : parts_.load_notes(std::string(kPodNote))) {
       const std::string uid = key.substr(kPodNote.size());
       if (if_nametoindex(network::veth_name(parts_.instance, uid, parts_.has_conventional_veths).c_str()) == 0)
@@ -56,7 +60,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     {
       std::lock_guard lock(mutex_);
       started_ = true;
-      complete_ &= view_.has_charter(kCharterOn);  // else the mirror has thrown them away
+      has_lost_policies_ = state_ == kEnforced && view_.count_policies() < noted_count_;
+      complete_ &=
+          view_.has_charter(kCharterOn) && !has_lost_policies_;  // Without it, the mirror has thrown them away.
     }
     controller_.start();
   }
@@ -79,6 +85,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     const bool off = view_.has_charter(kCharterOff);
     std::unique_lock lock(mutex_);
     if (!started_ && (active_ || !stamp.empty())) return false;
+    if (!off && has_lost_policies_ && !complete_ && state_ == kEnforced) return wait(uid);
     const bool ran_here = pods_.contains(uid) || (!state_.empty() && !json::str(pod, {"status", "podIP"}).empty());
     if (!off && !stamp.empty() && !ran_here) {
       if (!catch_up_.is_done(uid, ns, stamp)) return wait(uid);
@@ -224,6 +231,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     // The charter comes when the identities are there.
     if (!complete_ || dns_port_ < 0 || (!chartered && !firewall_.stands())) return false;
     set_state(kEnforced);
+    if (const int64_t count = view_.count_policies(); std::exchange(noted_count_, count) != count)
+      parts_.save_note(kCountNote, std::to_string(count));
     std::map<std::string, Party> pods;
     for (const auto& [uid, pod] : pods_) pods[uid] = pod.party;
     const uint64_t version = version_;
@@ -293,8 +302,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   std::atomic<int> dns_port_{-1};
   Guarded<std::optional<Inward>> inward_;  // as last written
 
-  Mutex mutex_;  // guards the next five lines
-  bool started_ = false, complete_ = false;
+  Mutex mutex_;  // guards the next six lines
+  bool started_ = false, complete_ = false, has_lost_policies_ = false;
+  int64_t noted_count_ = 0;
   std::string state_;
   std::map<std::string, LocalPod> pods_;  // by uid
   uint64_t version_ = 0;                  // counts them

@@ -45,9 +45,12 @@ View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> 
 }
 
 // The mirror has a policy a moment before the handler counts it.
-bool View::has_policies() const {
-  return policy_count_ > 0 || has_mesh() ||
-         std::ranges::any_of(kTiers, [this](Tier tier) { return !sources_.source(gvr_of(tier)).all().empty(); });
+bool View::has_policies() const { return policy_count_ > 0 || has_mesh() || count_policies() > 0; }
+
+int64_t View::count_policies() const {
+  int64_t count = 0;
+  for (const Tier tier : kTiers) count += std::ssize(sources_.source(gvr_of(tier)).all());
+  return count;
 }
 
 bool View::has_mesh() const {

@@ -25,6 +25,7 @@ class View {
 
   // Any thread.
   bool has_policies() const;  // A mesh counts as one.
+  int64_t count_policies() const;  // of all tiers, without the mesh
   bool has_mesh() const;
   bool is_in_mesh(const std::string& ns) const;
   bool has_charter(const char* name) const;
