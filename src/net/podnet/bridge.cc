@@ -52,7 +52,7 @@ Status Bridge::set_up(const std::vector<IpRange>& ranges, int mtu) {
     set_link_sysctl(v4, name_, v4 ? "forwarding" : "disable_ipv6", v4 ? "1" : "0");
   }
   if (!link->up) TRY(links_.set_up(index_));
-  return withdrawn_ ? remove_addresses(ranges_) : add_addresses();
+  return withdrawn_ ? remove_addresses() : add_addresses();
 }
 
 // Unless it was given one, a bridge has the lowest address of its ports. If that changed with a pod that comes or goes,
@@ -68,22 +68,11 @@ Status Bridge::pin_mac(const LinkInfo& link, const std::string& derived) {
   return links_.set_mac(link.index, mac_);
 }
 
-Status Bridge::remove_former_ranges(const std::vector<IpRange>& cluster) {
-  std::vector<IpRange> former;
-  for (const auto& [index, address] : TRY(links_.addresses())) {
-    const IpRange range(address.first(), address.bits);
-    const IpRange* all = of_family(cluster, range.address);
-    if (index == index_ && all != nullptr && all->contains(range.address) && !std::ranges::contains(ranges_, range))
-      former.push_back(range);
-  }
-  return former.empty() ? Status() : remove_addresses(former);
-}
-
-Status Bridge::remove_addresses(const std::vector<IpRange>& ranges) {
-  for (const IpRange& range : ranges) TRY(links_.remove_address(index_, range.first().plus(1), range.bits));
+Status Bridge::remove_addresses() {
+  for (const IpRange& range : ranges_) TRY(links_.remove_address(index_, range.first().plus(1), range.bits));
   const std::vector<RouteEntry> routes = TRY(links_.routes());
   for (const RouteEntry& route : routes)
-    if (route.index == index_ && std::ranges::contains(ranges, route.to)) TRY(links_.remove_route(route));
+    if (route.index == index_ && std::ranges::count(ranges_, route.to) != 0) TRY(links_.remove_route(route));
   return {};
 }
 

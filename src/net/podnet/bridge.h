@@ -17,8 +17,6 @@ class Bridge {
   Status set_up(const std::vector<IpRange>& ranges, int mtu);
   // While it is withdrawn, set_up() removes the bridge's addresses and routes, so that the host can use them.
   void set_withdrawn(bool withdrawn) { withdrawn_ = withdrawn; }
-  // After set_up(). Removes what it still has of a range in `cluster` that was the node's in an earlier run.
-  Status remove_former_ranges(const std::vector<IpRange>& cluster);
   // After set_up(). The host's own packets need a route before nftables can translate them, so a Service range is
   // routed to the bridge for as long as no other route covers it.
   Status route_services(const std::vector<IpRange>& ranges);
@@ -29,7 +27,7 @@ class Bridge {
  private:
   Status pin_mac(const LinkInfo& link, const std::string& derived);
   Status add_addresses();
-  Status remove_addresses(const std::vector<IpRange>& ranges);
+  Status remove_addresses();
   Status make_veth(const std::string& veth, const std::string& netns_path, Links& inside, const IpAddress& first);
 
   const std::string name_, state_dir_;

@@ -86,6 +86,21 @@ Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vect
   return own;
 }
 
+// Removes what a link still has of a pod range that was the node's in an earlier run.
+Status remove_former_addresses(Links& links, int link, const TunnelRanges& ranges) {
+  const auto covers = [](const std::vector<IpRange>& all, const IpAddress& address) {
+    const IpRange* range = of_family(all, address);
+    return range != nullptr && range->contains(address);
+  };
+  for (const auto& [index, own] : TRY(links.addresses())) {
+    if (index != link || !covers(ranges.cluster, own.address) || covers(ranges.own, own.address)) continue;
+    TRY(links.remove_address(link, own.address, own.bits));
+    for (const RouteEntry& route : TRY(links.routes()))
+      if (route.index == link && route.to == IpRange(own.first(), own.bits)) TRY(links.remove_route(route));
+  }
+  return {};
+}
+
 class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspector {
  public:
   BridgeNetwork(const PodNetworkConfig& config, Links links, Netlink nft)
@@ -113,7 +128,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     TRY(take_ranges(config_.pod_cidr));
     TRY(find_overlaps());
     TRY(bridge_.set_up(ways_.ranges.own, 0));
-    TRY(bridge_.remove_former_ranges(config_.cluster_cidrs));
+    for (const std::string& name : {bridge_name(config_.instance), wireguard_name(config_.instance)})
+      if (const auto link = links_.find(name)) TRY(remove_former_addresses(links_, link->index, ways_.ranges));
     link_watch_ = TRY(KernelWatch::links(
         std::bind_front(may_be_damage, veth_prefix(config_.instance, config_.has_conventional_veths)), [this] {
           std::lock_guard lock(mutex_);
