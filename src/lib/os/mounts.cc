@@ -58,6 +58,7 @@ std::vector<MountEntry> parse_mountinfo(std::string_view text) {
     while (dash < f.size() && f[dash] != "-") ++dash;
     if (dash + 3 >= f.size()) continue;
     MountEntry entry;
+    entry.device = f[2];
     entry.root = unescape(f[3]);
     entry.mount_point = unescape(f[4]);
     for (size_t i = 6; i < dash; ++i) entry.shared |= starts_with(f[i], "shared:");

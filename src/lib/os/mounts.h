@@ -16,6 +16,7 @@ struct MountEntry {
   std::string source;
   std::string options;  // of the superblock
   bool shared = false;  // propagates to its peers
+  std::string device;   // "major:minor"
 };
 
 // Lines of /proc/<pid>/mountinfo; malformed ones are left out.

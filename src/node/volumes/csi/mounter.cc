@@ -45,7 +45,7 @@ Status check_no_other_mount(const std::string& staging_path) {
   if (staged == mounts.end() || !staged->source.starts_with("/dev/")) return {};
   const std::string root = staged->root == "/" ? "/" : staged->root + "/";
   for (const os::MountEntry& other : mounts)
-    if (other.source == staged->source && (other.root + "/").starts_with(root) &&
+    if (other.device == staged->device && (other.root + "/").starts_with(root) &&
         !other.mount_point.contains("/plugins/kubernetes.io/csi/"))
       return Error(Reason::kConflict, "it is still mounted at " + other.mount_point + ". Unmount it there");
   return {};
