@@ -391,9 +391,13 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
-  if (is_bundled_crd && !owns(out.live) && !api::is_unchanged_built_in((*stored)->meta()) &&
-      lacks_fields_of(item.object(), out.live))
-    return out;
+  if (is_crd && !owns(out.live) && !api::is_unchanged_built_in((*stored)->meta()))
+    if (const Json crd = item.object(); lacks_fields_of(crd, out.live)) {
+      // A newer definition may drop deprecated fields. Helm does not write an existing CRD of crds/ even then.
+      const bool adds_fields = lacks_fields_of(out.live, crd);
+      if (is_bundled_crd || !adds_fields)
+        return Comparison{.live = out.live, .is_contested = adds_fields || !is_bundled_crd};
+    }
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);

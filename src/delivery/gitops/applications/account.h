@@ -21,7 +21,7 @@ struct Comparison {
   Json live{};                // null where it is missing
   Json fields{};              // differing_fields()
   std::string takeover{};     // for an event, if the object was written and was kubectl's or Helm's until then
-  bool is_contested = false;  // another Application owns it and defines it differently; the verdict is kSame
+  bool is_contested = false;  // somebody else owns it and defines it differently; the verdict is kSame
 };
 
 // Whether check_claim() has failed only because the owner has not applied its newest files. That is no fault so far.

@@ -85,6 +85,7 @@ Status ApplicationPass::keep() {
   TRY(set_finalizer(true));
   record_.retries_on_resume |= findings_.suspended && rules_.name == "HelmRelease" && !record_.failed.empty();
   memory_.rendered_after_wait &= !findings_.suspended;
+  memory_.was_suspended |= findings_.suspended;
   if (Status known = account_.sign_in(); !known) {
     hinder("AccountNotFound", known.error().message, false);
     return report(summarize(record_, findings_));
@@ -217,8 +218,8 @@ Status ApplicationPass::consider(const Release& latest) {
               (catches_up && replaces_running_hook(latest)))) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
-  } else if (!findings_.suspended && (once_more || asked_ || undoes || !repeats_lookups(latest))) {
-    memory_.rendered_after_wait = false;
+  } else if (!findings_.suspended && (asked_ || undoes || !repeats_lookups(latest, is_retry))) {
+    memory_.rendered_after_wait = memory_.was_suspended = false;
     if (!remove_unstarted_hook() && running_hook_exists())
       tell(true, "HookNotRemoved",
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());

@@ -67,7 +67,7 @@ class ApplicationPass {
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
-    bool rendered_after_wait = false;
+    bool rendered_after_wait = false, was_suspended = false;  // since the last run began
     Backoff renders{seconds(2), seconds(1800)};
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
@@ -152,7 +152,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
-  bool repeats_lookups(const Release& latest);
+  bool repeats_lookups(const Release& latest, bool is_retry);
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
   bool has_relevant_health(const Release::Item& item) const;
@@ -179,6 +179,7 @@ class ApplicationPass {
   Status clear_hook(const Json& object, bool succeeded);
   Status clear_hooks(const ReleaseStep& step, bool succeeded);
   Status run_failure_hooks();
+  Json unstarted_hook();
   bool remove_unstarted_hook();
   void clear_hooks_after_failure(const std::vector<ReleaseStep>& steps);
 

@@ -168,15 +168,20 @@ Result<bool> ApplicationPass::is_disabled_hook(const std::vector<ReleaseStep>& s
   return true;
 }
 
-// Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.
-bool ApplicationPass::remove_unstarted_hook() {
-  if (!current_) return false;
+// The hook of the current step if it is unable to start, or else null.
+Json ApplicationPass::unstarted_hook() {
+  if (!current_) return {};
   const std::vector<ReleaseStep> steps = current_steps();
-  if (record_.step >= steps.size() || steps[record_.step].kind != ReleaseStep::kHook) return false;
+  if (record_.step >= steps.size() || steps[record_.step].kind != ReleaseStep::kHook) return {};
   const Json live =
       account_.get(ObjectId::of(hook_object(*steps[record_.step].items[0], record_.run))).value_or(Json());
-  return account_.owns(live) && runs_to_completion(ObjectId::of(live)) && is_unable_to_start(live) &&
-         account_.remove(live).has_value();
+  return account_.owns(live) && runs_to_completion(ObjectId::of(live)) && is_unable_to_start(live) ? live : Json();
+}
+
+// Before another release begins. The hook would otherwise run whenever its image, Secret or node arrives.
+bool ApplicationPass::remove_unstarted_hook() {
+  const Json live = unstarted_hook();
+  return !live.is_null() && account_.remove(live).has_value();
 }
 
 // The SyncFail hooks of the release that has failed, one after the other, whatever becomes of each.

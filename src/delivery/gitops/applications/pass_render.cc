@@ -157,7 +157,8 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
 
 // True if a release that has waited is rendered again first. A Secret that `lookup` missed may have been restored
 // since.
-bool ApplicationPass::repeats_lookups(const Release& latest) {
+bool ApplicationPass::repeats_lookups(const Release& latest, bool is_retry) {
+  if (is_retry && !memory_.was_suspended) return false;  // Another rendering could restart the count of retries.
   if (!latest.looked_up || has_rendered_ || std::exchange(memory_.rendered_after_wait, true)) return false;
   memory_.rendered_for = record_.inputs = "";
   again_in(milliseconds(1));

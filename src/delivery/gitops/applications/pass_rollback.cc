@@ -13,7 +13,9 @@ Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const 
   const bool rolls_back = json::boolean(spec_, "rollback") && !record_.healthy.empty();
   const bool is_new = record_.failed != record_.current;
   // A step that has only timed out may still succeed, and a retry would delete a hook that is running.
-  if (record_.retry_at.empty() && !record_.tool.empty() && (!timed_out_ || (rolls_back && !is_hook))) schedule_retry();
+  if (record_.retry_at.empty() && !record_.tool.empty() &&
+      (!timed_out_ || (rolls_back && (!is_hook || !unstarted_hook().is_null()))))
+    schedule_retry();
   findings_.health.state = Health::kDegraded;
   if (is_new) {
     record_.failed = record_.current;
@@ -37,7 +39,7 @@ Result<bool> ApplicationPass::fail(const std::vector<ReleaseStep>& steps, const 
   unhealthy_.clear();
   drift_.clear();
   again_in(milliseconds(1));  // for what differs from the Source now
-  if (remove_unstarted_hook() && record_.retry_at.empty() && !record_.tool.empty()) schedule_retry();
+  remove_unstarted_hook();
   record_.catches_up = false;
   announce_rollback_to(*healthy);
   TRY(begin(record_.healthy, std::move(*healthy), "rollback", {}));

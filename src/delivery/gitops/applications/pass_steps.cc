@@ -252,9 +252,12 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
 // Flux and Argo CD would apply the two definitions in turn, so neither fails. Here only the owner's is applied.
 void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found) {
   const std::string owner = annotation_in(found.live, kApplicationMark);
-  const std::string why = "the Application " + owner + " owns it and defines it differently; remove one definition";
+  const std::string why =
+      owner.empty() ? "it has fields that this definition would drop; to replace it, apply it with kubectl"
+                    : "the Application " + owner + " owns it and defines it differently; remove one definition";
   note_difference(drift_, id, found);
   findings_.contested = id.text() + ": " + why;
+  if (id.is_foundation()) return;  // Charts commonly bundle different versions of a CRD.
   // In Flux too, a Kustomization's definition lasts, because the HelmRelease does not correct drift.
   const Json other = account_.neighbour(applications_gvr(), api::split_key(owner).second).value_or(Json());
   if (rules_.name == "HelmRelease" && json::str(spec_, "drift") != "Repair" && rules_of(other).name == "Kustomization")

@@ -64,11 +64,14 @@ bool HelmHistory::was_installed_by_another(bool counts_failure) const {
 }
 
 Result<bool> HelmHistory::is_recorded_in_config_maps() const {
+  return !TRY(list_config_maps(",status=deployed")).items.empty();
+}
+
+Result<api::List> HelmHistory::list_config_maps(const std::string& more_labels) const {
   api::Options options;
-  options.label_selector = "owner=helm,status=deployed,name=" + name_;
-  const Result<api::List> records = client_->list(api::kConfigMaps, ns_, std::move(options));
-  if (!records && !records.error().is(Reason::kForbidden)) return records.error();
-  return records && !records->items.empty();
+  options.label_selector = "owner=helm,name=" + name_ + more_labels;
+  Result<api::List> records = client_->list(api::kConfigMaps, ns_, std::move(options));
+  return !records && records.error().is(Reason::kForbidden) ? api::List() : std::move(records);
 }
 
 Result<Json> HelmHistory::last_record_of_helm() const {
@@ -148,6 +151,11 @@ Status HelmHistory::set_status(Entry& entry, const std::string& status) {
 
 Status HelmHistory::remove() {
   if (entries_.empty() || entries_.back().writer != uid_) return {};
+  const api::List config_maps = TRY(list_config_maps(""));
+  for (const api::ObjectPtr& record : config_maps.items)
+    if (const Status removed = client_->remove(api::kConfigMaps, ns_, record->meta().name);
+        !removed && !removed.error().is(Reason::kNotFound) && !removed.error().is(Reason::kForbidden))
+      return removed;
   for (const Entry& entry : entries_)
     if (Status removed = client_->remove(api::kSecrets, ns_, entry.secret->meta().name);
         !removed && !removed.error().is(Reason::kNotFound))

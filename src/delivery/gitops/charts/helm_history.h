@@ -49,6 +49,7 @@ class HelmHistory {
   };
   HelmHistory(client::Client& client, std::string ns, std::string name, std::string uid);
   std::string secret_name(int64_t version) const;
+  Result<api::List> list_config_maps(const std::string& more_labels) const;
   void add(const api::ObjectPtr& secret);
   bool needs_revision(const Wanted& wanted) const;
   Status create(const Release& release, Wanted& wanted);

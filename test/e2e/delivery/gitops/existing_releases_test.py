@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Charts that meet what exists already: Helm's records, CRDs of others, and a Secret that is restored during a wait."""
 import base64
+import json
 
 from applying import CHARTS, apply_chart, chart_archive, config_map, documents, finish_pods, job, resource
 from follower import APPS, CORE, Follower, git
@@ -41,14 +42,14 @@ def install(name, reason="Synced", **spec):
 
 
 def slow_hook(result):
-    return job("migrate", result, {"helm.sh/hook": "pre-upgrade"})
+    return job("migrate", result, {"helm.sh/hook": "pre-upgrade", "helm.sh/hook-delete-policy": "hook-failed"})
 
 
 PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 {apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
-            "newer/a.yaml": documents(crd("shelves", LARGE))})
+            "plain/a.yaml": documents(crd("tills", SMALL)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
 runs = finish_pods(s)
 s.make("Source", "work", git={"url": git.url()})
@@ -61,6 +62,8 @@ check(s.value("timedout") == "true" and not s.value("timedout-installed"), "an i
 record("mapped", 1, "deployed", "configmaps")
 s.becomes("a HelmChart with the configmap driver", "Synced", apply_chart(s, "mapped", chart_archive(phases("mapped")), driver="configmap"), "helm-mapped")
 check(s.value("mapped") == "true" and not s.value("mapped-installed"), "is upgraded too")
+s.must("DELETE", CHARTS + "mapped")
+s.until("its records go when it is uninstalled", lambda: not s.get(CORE + "configmaps/sh.helm.release.v1.mapped.v1"))
 for version in range(1, 12):
     record("failing", version, "deployed" if version == 1 else "failed")
 apply_chart(s, "failing", chart_archive([*phases("failing"), slow_hook("Failed")]), failurePolicy="abort")
@@ -76,8 +79,11 @@ s.must("POST", CRDS, crd("scales", SMALL))
 install("older")
 check(fields_of("tills") == LARGE, "a chart's older CRD does not replace that of somebody else")
 check(fields_of("scales") == LARGE, "a newer one does")
+check(install("plain", "SharedObject")["health"] == "Healthy" and fields_of("tills") == LARGE, "an older manifest is reported")
+s.kubectl("apply", "-f", "-", input=json.dumps(crd("tills", SMALL)))
+s.becomes("until it is applied with kubectl", "Synced", name="plain")
 install("newer", "SharedObject")
-s.push({"older/crds/b.yaml": documents(crd("tills", SMALL), crd("scales", LARGE))})
+s.push({"older/crds/b.yaml": documents(crd("scales", LARGE))})
 s.until("the newer definition is applied once the other is removed", lambda: fields_of("shelves") == LARGE)
 
 print("lookup")
