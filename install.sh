@@ -1100,7 +1100,7 @@ Wants=network-online.target
 After=network-online.target$(data_mount)
 
 [Service]
-# Ready means: the API answers and this node is registered.
+# An agent is ready once it has registered or found its server unreachable, and a server once its API answers.
 Type=${INSTALL_SKERRY_TYPE:-notify}
 EnvironmentFile=-/etc/skerry/$name.env
 ExecStart=$executable $role$unit_args
