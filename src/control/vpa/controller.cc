@@ -94,8 +94,9 @@ class Controller final : public client::AddOn, client::Reconciler {
     }
     controllers::remove_condition(status["conditions"], kUnsupported);
     Memory& memory = memory_of(*object, *spec, status);
-    const Pods pods = TRY(pods_of(*spec, ns));
-    sample(memory, pods, ns);
+    Pods pods = TRY(pods_of(*spec, ns));
+    sample(memory, pods, ns);  // The pod of a Job has failed by the time that its OOM kill is seen.
+    std::erase_if(pods, has_finished);
     recommend(memory, *spec, pods, next);
     TRY(report_hpa_conflict(*spec, pods, ns, status));
     // Replacements are sized by the stored status, so it is written first.
@@ -169,6 +170,8 @@ class Controller final : public client::AddOn, client::Reconciler {
     return memory = {.uid = object.meta().uid, .target = spec.target};
   }
 
+  static bool has_finished(const Pods::value_type& pod) { return api::is_pod_terminal(pod.second); }
+
   Result<Pods> pods_of(const Spec& spec, const std::string& ns) const {
     const api::List all = TRY(context_.client.list(api::kPods, ns));
     const FindOwner find = owner_finder(ns);
@@ -179,7 +182,7 @@ class Controller final : public client::AddOn, client::Reconciler {
       if (owner == nullptr) continue;
       if (!by_owner.contains(owner->uid)) by_owner[owner->uid] = spec.controls(controllers_of(pod->meta(), find));
       if (!by_owner[owner->uid]) continue;
-      if (Json value = pod->json(); !api::is_pod_terminal(value)) pods[pod->meta().name] = std::move(value);
+      pods[pod->meta().name] = pod->json();
     }
     return pods;
   }
@@ -190,7 +193,8 @@ class Controller final : public client::AddOn, client::Reconciler {
     if (memory.sampled && now - *memory.sampled < period_ / 2) return;
     memory.sampled = now;
     Result<api::List> metrics = api::List();
-    if (!pods.empty()) metrics = controllers::list_pod_metrics(context_.client, ns, common_labels(pods));
+    if (!std::ranges::all_of(pods, has_finished))
+      metrics = controllers::list_pod_metrics(context_.client, ns, common_labels(pods));
     memory.metrics_error = metrics ? "" : "Cannot read the pods' metrics: " + metrics.error().message;
     memory.recommender.sample(pods, metrics ? metrics->items : std::vector<api::ObjectPtr>(), now);
   }

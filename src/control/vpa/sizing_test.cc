@@ -81,6 +81,9 @@ TEST_CASE("vpa: a pod is evicted only while its workload can spare it") {
   CHECK(!may_be_evicted(of_job, {{"a", of_job}, {"b", of_job}}, 1));
   CHECK(!may_be_evicted(unready, {{"a", unready}, {"b", ready}}, 1));
   CHECK(may_be_evicted(killed, {{"a", killed}}, 2));
+  Json with_killed_sidecar = unready;
+  with_killed_sidecar["status"]["initContainerStatuses"] = killed["status"]["containerStatuses"];
+  CHECK(may_be_evicted(with_killed_sidecar, {{"a", with_killed_sidecar}}, 2));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "kube/api/autonomy.h"
 #include "kube/api/eviction.h"
 #include "kube/api/pod.h"
+#include "kube/api/pod_resize.h"
 #include "kube/api/quota.h"
 #include "kube/api/selector.h"
 #include "kube/api/toleration.h"
@@ -19,9 +20,11 @@ std::string uid_of(const Json& pod) { return json::str(pod, {"metadata", "uid"})
 std::string name_of(const Json& pod) { return json::str(pod, {"metadata", "name"}); }
 
 bool was_oom_killed(const Json& pod) {
-  return std::ranges::any_of(json::list_of(json::find(pod, "status"), "containerStatuses"), [](const Json& status) {
-    return !json::boolean(status, "ready") && json::str(status, {"lastState", "terminated", "reason"}) == "OOMKilled";
-  });
+  for (const char* list : api::kResizableLists)
+    for (const Json& status : json::list_of(json::find(pod, "status"), api::statuses_of(list)))
+      if (!json::boolean(status, "ready") && json::str(status, {"lastState", "terminated", "reason"}) == "OOMKilled")
+        return true;
+  return false;
 }
 
 bool exceeds_node(const Error& error) {
@@ -138,7 +141,9 @@ Status Updater::update(const Round& round) {
   std::map<std::string, MonoTime> deferred;
   bool has_evicted = false;
   for (const auto& [name, pod] : round.pods) {
-    if (api::is_pod_deleting(pod) || json::str(pod, {"status", "phase"}) != "Running") continue;
+    // A sidecar that is killed at its start keeps the pod pending.
+    if (api::is_pod_deleting(pod) || (json::str(pod, {"status", "phase"}) != "Running" && !was_oom_killed(pod)))
+      continue;
     const auto changes = changes_for(pod, round.spec, autoscaler, limit_ranges.items, Occasion::kUpdate);
     bool needs_replacement = false;
     if (changes.empty()) needs_replacement = mode != Mode::kRecreate && is_resize_stuck(pod, round.now, deferred);

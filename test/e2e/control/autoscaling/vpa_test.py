@@ -111,6 +111,15 @@ s.until("its replacement does not wait for room that would not suffice", lambda:
 s.must("DELETE", CORE + "resourcequotas/memory")
 s.must("DELETE", OBJECTS + "slow")
 
+BATCH = {"name": "c", "image": "skerry.local/busybox:1", "resources": SMALL, "command": ["sh", "-c", "until [ -e /tmp/go ]; do sleep 0.2; done; exec tail /dev/zero"]}
+s.must("POST", "/apis/batch/v1/namespaces/default/jobs", {"metadata": {"name": "batch"}, "spec": {
+    "backoffLimit": 0, "template": {"metadata": {"labels": {"app": "batch"}}, "spec": {"restartPolicy": "Never", "containers": [BATCH]}}}})
+autoscale("batch", "Off", targetRef={"apiVersion": "batch/v1", "kind": "Job", "name": "batch"})
+s.until("a Job has a recommendation", lambda: says("batch", "RecommendationProvided"))
+s.kubectl("exec", names("batch").pop(), "--", "touch", "/tmp/go", check=False)
+s.until("the OOM kill of its pod raises it above 100Mi", lambda: int(
+    s.must("GET", OBJECTS + "batch")["status"]["recommendation"]["containerRecommendations"][0]["target"]["memory"].removesuffix("Mi")) > 100)
+
 s.must("POST", APPS + "deployments", workload("older", replicas=2, resources={"requests": {"memory": "8Mi"}}))
 s.until("two pods without limits run", lambda: len(names("older")) == 2)
 limits = [{"type": "Container", "max": {"memory": "1Gi"}, "default": {"memory": "64Mi"}}]
