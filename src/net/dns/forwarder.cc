@@ -12,7 +12,7 @@
 namespace skerry::dns {
 namespace {
 
-constexpr std::chrono::milliseconds kUpstreamTimeout{2000}, kStaleAfter{500};
+constexpr std::chrono::milliseconds kUpstreamTimeout{2000}, kStaleAfter{500}, kProbeInterval{2500};
 constexpr int kMostPerSecond = 1000;
 constexpr size_t kMostSilent = 256;
 
@@ -74,8 +74,24 @@ bool Forwarder::ask(const Query& query, Upstreams upstreams, const IpAddress& cl
   inquiry.client = client;
   inquiry.deny_on_failure = upstreams.deny_on_failure;
   inquiry.servers = std::move(servers);
+  for (const Upstream& server : upstreams.servers) {
+    if (server == inquiry.servers[0]) break;
+    probe(server, inquiry.query, client);
+  }
   send(it);
   return true;
+}
+
+void Forwarder::probe(const Upstream& server, const Query& query, const IpAddress& client) {
+  const MonoTime now = clock_.mono();
+  const auto silent = silent_.find(server);
+  if (silent == silent_.end() || now < silent->second) return;
+  silent->second = now + kProbeInterval;
+  const Ref it = inquiries_.try_emplace("probe/" + std::to_string(++probes_)).first;
+  it->second.query = query;
+  it->second.client = client;
+  it->second.servers = {server};
+  send(it);
 }
 
 // To the first server that is left.
@@ -112,7 +128,7 @@ bool Forwarder::open(Ref it) {
 void Forwarder::give_up_server(Ref it, bool silent) {
   Inquiry& inquiry = it->second;
   if (silent_.size() >= kMostSilent) silent_.clear();  // most are of networks where this machine was once
-  if (silent && !inquiry.tcp) silent_.insert(inquiry.servers[0]);
+  if (silent && !inquiry.tcp) silent_.try_emplace(inquiry.servers[0]);
   inquiry.servers.erase(inquiry.servers.begin());
   inquiry.tcp = false;
   send(it);

@@ -2,7 +2,8 @@
 //
 // A question is under way once, however many ask it. It is written anew, with a socket and an id of its own, and what
 // comes back counts only if address, port, id and question are those. Upstreams are asked in turn, 2 s each, those that
-// were silent last; a truncated answer is asked for again by TCP.
+// were silent last; a truncated answer is asked for again by TCP. Every few seconds, a silent upstream that was passed
+// over gets a copy of a question, for which nobody waits, so that it regains its place when it answers.
 //
 // An answer whose time is over is still given when no new one comes within half a second, and at once while all
 // upstreams are known to be silent; they are asked all the same.
@@ -14,7 +15,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -77,6 +77,7 @@ class Forwarder {
 
   std::optional<AnswerCache::Found> known(const std::string& key, bool deny_on_failure, MonoTime now);
   bool within_rate(const IpAddress& client, MonoTime now);
+  void probe(const Upstream& server, const Query& query, const IpAddress& client);
   void send(Ref inquiry);
   bool open(Ref inquiry);
   void give_up_server(Ref inquiry, bool silent);
@@ -91,9 +92,10 @@ class Forwarder {
   FairShares shares_{512, 8};
   Inquiries inquiries_;
   std::map<int, Ref> by_fd_;
-  std::set<Upstream> silent_;       // the last question to them got no answer
-  std::map<IpAddress, int> asked_;  // by client, since
+  std::map<Upstream, MonoTime> silent_;  // the last question to them got no answer; when each is probed next
+  std::map<IpAddress, int> asked_;       // by client, since
   MonoTime asked_since_{};
+  uint64_t probes_ = 0;  // gives each probe its own key
 };
 
 }  // namespace skerry::dns

@@ -104,16 +104,50 @@ struct Udp {
     const std::string packet = write_query(q, name);
     REQUIRE(::sendto(fd, packet.data(), packet.size(), 0, reinterpret_cast<sockaddr*>(&to), sizeof to) > 0);
   }
-  std::string receive() const {
+  std::string receive(sockaddr_in* from = nullptr) const {
     pollfd p{fd, POLLIN, 0};
     char buffer[4096];
     if (::poll(&p, 1, 60'000) != 1) return "";
-    const ssize_t n = ::recv(fd, buffer, sizeof buffer, 0);
+    socklen_t size = sizeof *from;
+    const ssize_t n =
+        ::recvfrom(fd, buffer, sizeof buffer, 0, reinterpret_cast<sockaddr*>(from), from != nullptr ? &size : nullptr);
     return n > 0 ? std::string(buffer, static_cast<size_t>(n)) : "";
+  }
+  // Answers the next question, without records.
+  void answer(Rcode rcode) const {
+    sockaddr_in from{};
+    std::string packet = receive(&from);
+    REQUIRE(packet.size() > 3);
+    packet[2] = '\x81';
+    packet[3] = static_cast<char>(rcode);
+    REQUIRE(::sendto(fd, packet.data(), packet.size(), 0, reinterpret_cast<sockaddr*>(&from), sizeof from) > 0);
   }
 };
 
 }  // namespace
+
+TEST_CASE("server: an upstream that was silent once regains its place") {
+  const SystemClock clock;
+  SeededRandom random(1);
+  Zone zone("cluster.local");
+  const Udp first("127.0.0.1"), second("127.0.0.1"), client("127.0.0.99");
+  const auto server =
+      Server::start(
+          {.listen = {"127.0.0.1:0"},
+           .upstreams = {"127.0.0.1:" + std::to_string(first.port), "127.0.0.1:" + std::to_string(second.port)}},
+          zone, clock, random)
+          .value();
+  const auto rcode_for = [&](const char* name, bool first_answers, bool second_is_asked) {
+    client.ask_for(server->port(), name);
+    if (first_answers) first.answer(kNoError);
+    else REQUIRE_FALSE(first.receive().empty());
+    if (second_is_asked) second.answer(kNxDomain);
+    return parse_response(client.receive()).value().rcode;
+  };
+  CHECK(rcode_for("a.example", false, true) == kNxDomain);
+  CHECK(rcode_for("b.example", true, true) == kNxDomain);  // The first one has only been probed.
+  CHECK(rcode_for("c.example", true, false) == kNoError);
+}
 
 TEST_CASE("server: clients together cannot use up what is forwarded; beyond its share each hears so at once") {
   struct Still final : Clock {  // no query ever times out
