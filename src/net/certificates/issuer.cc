@@ -15,6 +15,8 @@ constexpr char kLookKey[] = "wishes";  // the other keys are Secrets'
 constexpr milliseconds kLetCharterFollow{200};
 // Timers do not hear that the clock is set.
 constexpr milliseconds kLongestRest = std::chrono::minutes(10);
+// Events are deleted after an hour, and a reconcile may come kLongestRest late.
+constexpr std::chrono::minutes kRepeatWarningAfter{45};
 constexpr size_t kMostOrdersAtOnce = 3;
 
 class Issuer final : public client::AddOn, client::Reconciler {
@@ -69,10 +71,17 @@ class Issuer final : public client::AddOn, client::Reconciler {
     return {std::clamp(std::chrono::ceil<milliseconds>(time), milliseconds(1000), kLongestRest)};
   }
 
-  // A warning is told once, until there is something else to tell.
+  // A warning is repeated only before its Event expires.
   void tell(const Job& job, const char* reason, const std::string& what, const std::string& addition = "") {
     const bool good = reason == std::string_view("CertificateIssued");
-    if (std::exchange((*told_.lock())[job.key], what) == what && !good) return;
+    const MonoTime now = context_.clock.mono();
+    {
+      auto told = told_.lock();
+      auto& [last, at] = (*told)[job.key];
+      if (!good && last == what && now < at + kRepeatWarningAfter) return;
+      last = what;
+      at = now;
+    }
     for (const client::ObjectReference& about : job.wish.of)
       events_.record(about, good ? "Normal" : "Warning", reason, "Secret " + job.name + ": " + what + addition);
   }
@@ -189,9 +198,9 @@ class Issuer final : public client::AddOn, client::Reconciler {
   client::Controller controller_;
   Wishes wishes_;
   Board board_;
-  std::map<std::string, Directory> directories_;      // by issuer; fixed
-  Guarded<std::map<std::string, std::string>> told_;  // by Secret
-  Guarded<std::set<std::string>> ordering_;           // namespaces
+  std::map<std::string, Directory> directories_;                           // by issuer; fixed
+  Guarded<std::map<std::string, std::pair<std::string, MonoTime>>> told_;  // by Secret: what, and when
+  Guarded<std::set<std::string>> ordering_;                                // namespaces
   Mutex founding_;
 
   Mutex mutex_;  // guards stopping_

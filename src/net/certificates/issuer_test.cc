@@ -150,6 +150,19 @@ TEST_CASE("issuer: a Secret is due after two thirds, or when it is not what is w
   CHECK(abs(renewal_time(kSomeDay, kSomeDay + 90h) - (kSomeDay + 60h)) < 1s);
 }
 
+TEST_CASE("issuer: a ca.crt that the user adds to a certificate from ACME stays") {
+  const IssuerSettings own{.name = "cluster"}, acme{.name = "acme", .directory = "https://acme.example/dir"};
+  const auto authority = auth::Authority::from_pem(*make_authority("x"));
+  auth::CertificateSpec spec;
+  spec.common_name = "a", spec.dns_names = {"a"}, spec.server = true;
+  const auth::KeyPair pair = *authority->issue(spec, kSomeDay);
+  Json secret = filled(filled({}, "s", own, pair, authority->cert_pem()), "s", acme, pair, "");
+  CHECK_FALSE(secret["data"].contains("ca.crt"));
+  secret["data"]["ca.crt"] = base64_encode("the clients' CA");
+  CHECK(term_of(secret, acme, {"a"}, "").due != WallTime());
+  CHECK(filled(secret, "s", acme, pair, "") == secret);
+}
+
 TEST_CASE("issuer: Retry-After is a number or a date, and bounded") {
   CHECK(http::parse_http_date("Tue, 01 Jan 2030 00:00:00 GMT") == kSomeDay);
   CHECK(!http::parse_http_date("Tue, 01 anF 2030 00:00:00 GMT"));

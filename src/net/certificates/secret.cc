@@ -27,7 +27,7 @@ bool is_ours(const Json& secret) {
 Term term_of(const Json& secret, const IssuerSettings& issuer, const std::vector<std::string>& hosts,
              const std::string& authority) {
   const auto info = certificate_for(pair_in(secret), hosts);
-  if (!info || value_in(secret, "ca.crt") != authority ||
+  if (!info || (!authority.empty() && value_in(secret, "ca.crt") != authority) ||
       json::str(secret, {"metadata", "annotations", kDirectoryNote}) != issuer.directory)
     return {};
   // Those of our own authorities begin in 1970 (kube/auth/certificates.h).
@@ -41,10 +41,12 @@ Json filled(Json secret, const std::string& name, const IssuerSettings& issuer, 
   secret["metadata"]["name"] = name;
   secret["metadata"]["labels"][kIssuerNote] = issuer.name;
   Json &notes = secret["metadata"]["annotations"], &data = secret["data"];
+  // Beside a certificate from ACME, ca.crt is the user's.
+  if (notes.contains(kDigestNote) && !notes.contains(kDirectoryNote) && data.is_object()) data.erase("ca.crt");
   notes[kDigestNote] = auth::sha256_hex(pair.cert_pem);
   data["tls.crt"] = base64_encode(pair.cert_pem);
   data["tls.key"] = base64_encode(pair.key_pem);
-  if (authority.empty()) data.erase("ca.crt"), notes[kDirectoryNote] = issuer.directory;
+  if (authority.empty()) notes[kDirectoryNote] = issuer.directory;
   else notes.erase(kDirectoryNote), data["ca.crt"] = base64_encode(authority);
   return secret;
 }
