@@ -1,6 +1,7 @@
 #include "net/gateway/resolve.h"
 
 #include <list>
+#include <set>
 
 #include "kube/api/ingress.h"
 #include "kube/api/mesh.h"
@@ -24,6 +25,7 @@ class Resolver {
   Resolution run(const std::vector<Machine>& machines) {
     for (const Item& item : world_.items)
       if (is_own_class(item)) add_class(item);
+      else if (item.kind == "GatewayClass") other_classes_.insert(item.name);
     for (const Item& item : world_.items)
       if (item.kind == "Gateway") add_gateway(item);
     for (const Item& item : world_.items)
@@ -54,10 +56,18 @@ class Resolver {
     out_.statuses[&item] = status_of_class(world_, item);
   }
 
+  // Null unless Skerry has created a Service for it.
+  Json front_of(const Item& gateway) const {
+    Json front = world_.find(api::kServices, front_key(gateway));
+    return gateway_behind(front) == json::str(gateway.object, {"metadata", "uid"}) ? front : Json();
+  }
+
   void add_gateway(const Item& gateway) {
-    const auto of_class = classes_.find(json::str(gateway.object, {"spec", "gatewayClassName"}));
-    if (of_class == classes_.end()) return;
-    Fault refused = of_class->second;
+    const std::string name = json::str(gateway.object, {"spec", "gatewayClassName"});
+    const auto of_class = classes_.find(name);
+    // A Gateway that Skerry serves outlives its class, as it does where a finalizer keeps the class.
+    if (of_class == classes_.end() && (other_classes_.contains(name) || front_of(gateway).is_null())) return;
+    Fault refused = of_class == classes_.end() ? Fault() : of_class->second;
     if (!gateways_.take(gateway.ns, 1)) refused.note({"Invalid", "there are too many Gateways"});
     parents_["Gateway " + gateway.key()] = {&posts_.emplace_back(world_, gateway, refused, keys_), &gateway};
   }
@@ -106,8 +116,7 @@ class Resolver {
 
   void serve(Post& post, const std::vector<Machine>& machines) {
     const Item& gateway = post.gateway();
-    Json front = world_.find(api::kServices, front_key(gateway));
-    if (gateway_behind(front) != json::str(gateway.object, {"metadata", "uid"})) front = Json();
+    const Json front = front_of(gateway);
     const bool ingresses = !world_.find(api::kServices, api::IngressCharter::kKey).is_null();
     post.find_addresses(front, machines, ingresses, shared_ports_);
     post.add_hosts(out_.charter.owners, hosts_);
@@ -133,6 +142,7 @@ class Resolver {
   Policies policies_;
   ServiceRoutes service_routes_;
   std::map<std::string, Fault> classes_;
+  std::set<std::string> other_classes_;
   std::list<Post> posts_;
   std::map<std::string, Parent> parents_;  // by "Kind namespace/name"
   Room gateways_{500, 50}, memory_{32 << 20, 8 << 20}, hosts_{90'000, 18'000};

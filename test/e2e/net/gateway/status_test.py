@@ -31,6 +31,16 @@ s.gateway("huge", listener("https", "HTTPS", 443, "huge"))
 s.has("Gateway", "huge", part="https", ResolvedRefs="!InvalidCertificateRef")  # nodes would not use it
 s.must("DELETE", path_of("Gateway", "huge"))
 
+s.make("GatewayClass", "second", controllerName=s.must("GET", path_of("GatewayClass", "skerry"))["spec"]["controllerName"])
+s.gateway("orphan", listener("http", "HTTP", 8081), gatewayClassName="second")
+front = s.cluster_address("orphan")
+s.must("DELETE", path_of("GatewayClass", "second"))
+s.route("later", "orphan", at("/", to("web")))
+s.has("HTTPRoute", "later", Accepted="Accepted")
+check(s.cluster_address("orphan") == front, "a Gateway is still served after its class is deleted")
+s.must("DELETE", path_of("HTTPRoute", "later"))
+s.must("DELETE", path_of("Gateway", "orphan"))
+
 print("across namespaces")
 s.route("guest", "shop", at("/", to("web", namespace="default")), ns="tenant")
 s.has("HTTPRoute", "guest", "tenant", Accepted="Accepted", ResolvedRefs="!RefNotPermitted")
