@@ -5,7 +5,7 @@ import json
 
 from applying import CHARTS, apply_chart, chart_archive, config_map, documents, finish_pods, job, resource
 from follower import APPS, CORE, Follower, git
-from lib import check, done
+from lib import check, done, sh
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
 SMALL, LARGE = ["name"], ["name", "size"]
@@ -80,7 +80,7 @@ install("older")
 check(fields_of("tills") == LARGE, "a chart's older CRD does not replace that of somebody else")
 check(fields_of("scales") == LARGE, "a newer one does")
 check(install("plain", "SharedObject")["health"] == "Healthy" and fields_of("tills") == LARGE, "an older manifest is reported")
-s.kubectl("apply", "-f", "-", input=json.dumps(crd("tills", SMALL)))
+sh(*s.command("apply", "-f", "-"), input=json.dumps(crd("tills", SMALL)))
 s.becomes("until it is applied with kubectl", "Synced", name="plain")
 install("newer", "SharedObject")
 s.push({"older/crds/b.yaml": documents(crd("scales", LARGE))})

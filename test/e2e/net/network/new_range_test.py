@@ -15,11 +15,12 @@ def range_of(name):
 
 
 def address_of(pod):
-    return server.ask("GET", PODS + pod)[1].get("status", {}).get("podIP", "0.0.0.0")
+    code, found = server.ask("GET", PODS + pod)
+    return found["status"].get("podIP", "0.0.0.0") if code == 200 else "0.0.0.0"
 
 
 def fetches(client, pod):
-    return "served" in run(server, client, f"wget -T 2 -qO- {address_of(pod)} || true")
+    return "served" in run(server, client, f"timeout 2 wget -qO- http://{address_of(pod)} || true")
 
 
 lan = Lan()

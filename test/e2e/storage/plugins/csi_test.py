@@ -214,7 +214,8 @@ wait("it is unstaged after a restart", lambda: len(calls("unstage", volume)) > u
 # ---- an administrator has mounted the volume elsewhere
 run("last", "cat /v/starts", "books")
 wait("a pod gets the volume", lambda: pods.log(s, "last").startswith("start\n"))
-elsewhere, unstaged = temp_dir(), len(calls("unstage", volume))
+elsewhere, unstaged = "/var/lib/elsewhere", len(calls("unstage", volume))
+os.mkdir(elsewhere)
 sh("mount", "--bind", "--make-private", STAGING + "globalmount", elsewhere)
 remove("last")
 wait("the other mount is reported", lambda: told("last FailedUnMount", "still mounted at " + elsewhere))
