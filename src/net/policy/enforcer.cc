@@ -61,6 +61,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       std::lock_guard lock(mutex_);
       started_ = true;
       has_lost_policies_ = state_ == kEnforced && view_.count_policies() < noted_count_;
+      if (has_lost_policies_)
+        LOG_ERROR("policy", "the node mirror has lost network policies: pods wait for the server");
       complete_ &=
           view_.has_charter(kCharterOn) && !has_lost_policies_;  // Without it, the mirror has thrown them away.
     }
@@ -85,7 +87,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     const bool off = view_.has_charter(kCharterOff);
     std::unique_lock lock(mutex_);
     if (!started_ && (active_ || !stamp.empty())) return false;
-    if (!off && has_lost_policies_ && !complete_ && state_ == kEnforced) return wait(uid);
+    if (!off && has_lost_policies_ && !complete_ && state_ == kEnforced) {
+      const auto known = pods_.find(uid);  // The kernel still has the rules of a pod that has outlived the last run.
+      return known != pods_.end() && known->second.first_version == 0 ? true : wait(uid);
+    }
     const bool ran_here = pods_.contains(uid) || (!state_.empty() && !json::str(pod, {"status", "podIP"}).empty());
     if (!off && !stamp.empty() && !ran_here) {
       if (!catch_up_.is_done(uid, ns, stamp)) return wait(uid);
@@ -178,6 +183,11 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       parts_.save_note(std::string(kPodNote) + uid, std::nullopt);
   }
 
+  void note_count() {
+    if (const int64_t count = view_.count_policies(); std::exchange(noted_count_, count) != count)
+      parts_.save_note(kCountNote, std::to_string(count));
+  }
+
   void set_state(const char* state) {
     if (std::exchange(state_, state) != state) parts_.save_note(kStateNote, state);
     const bool needed = state_ == kEnforced;
@@ -200,7 +210,11 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       if (mending_ && !firewall_.mend_program()) look();
       return client::Outcome{mending_ ? kMendProgram : seconds(0)};
     }
-    if (key == kIdentitiesKey && in_force_ && view_.is_plan_current()) return client::Outcome{};
+    if (key == kIdentitiesKey && in_force_ && view_.is_plan_current()) {
+      std::lock_guard lock(mutex_);
+      note_count();
+      return client::Outcome{};
+    }
     const Result<bool> done = enforce();
     const std::string fault = done ? "" : "network policies are not enforced: " + done.error().message;
     if (std::exchange(*fault_.lock(), fault) != fault && !done) LOG_ERROR("policy", fault);
@@ -231,8 +245,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     // The charter comes when the identities are there.
     if (!complete_ || dns_port_ < 0 || (!chartered && !firewall_.stands())) return false;
     set_state(kEnforced);
-    if (const int64_t count = view_.count_policies(); std::exchange(noted_count_, count) != count)
-      parts_.save_note(kCountNote, std::to_string(count));
+    note_count();
     std::map<std::string, Party> pods;
     for (const auto& [uid, pod] : pods_) pods[uid] = pod.party;
     const uint64_t version = version_;

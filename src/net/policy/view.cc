@@ -45,10 +45,11 @@ View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> 
 }
 
 // The mirror has a policy a moment before the handler counts it.
-bool View::has_policies() const { return policy_count_ > 0 || has_mesh() || count_policies() > 0; }
+bool View::has_policies() const { return policy_count_ > 0 || count_policies() > 0; }
 
 int64_t View::count_policies() const {
-  int64_t count = 0;
+  const std::set<std::string> namespaces = *mesh_.lock();
+  int64_t count = std::ranges::count_if(namespaces, [this](const std::string& ns) { return is_in_mesh(ns); });
   for (const Tier tier : kTiers) count += std::ssize(sources_.source(gvr_of(tier)).all());
   return count;
 }

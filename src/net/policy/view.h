@@ -24,8 +24,8 @@ class View {
        const std::function<void()>& identity_changed);
 
   // Any thread.
-  bool has_policies() const;  // A mesh counts as one.
-  int64_t count_policies() const;  // of all tiers, without the mesh
+  bool has_policies() const;       // A mesh counts as one.
+  int64_t count_policies() const;  // Each namespace in the mesh counts as one.
   bool has_mesh() const;
   bool is_in_mesh(const std::string& ns) const;
   bool has_charter(const char* name) const;
