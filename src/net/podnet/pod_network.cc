@@ -88,12 +88,13 @@ Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vect
 
 // Removes what a link still has of a pod range that was the node's in an earlier run.
 Status remove_former_addresses(Links& links, int link, const TunnelRanges& ranges) {
-  const auto covers = [](const std::vector<IpRange>& all, const IpAddress& address) {
-    const IpRange* range = of_family(all, address);
-    return range != nullptr && range->contains(address);
+  const auto covers = [](const IpRange* range, const IpRange& own) {
+    return range != nullptr && range->contains(own.address);
   };
   for (const auto& [index, own] : TRY(links.addresses())) {
-    if (index != link || !covers(ranges.cluster, own.address) || covers(ranges.own, own.address)) continue;
+    const IpRange* pods = of_family(ranges.own, own.address);
+    const bool is_current = covers(pods, own) && (own.bits == pods->bits || own.bits == own.address.bits());
+    if (index != link || is_current || !covers(of_family(ranges.cluster, own.address), own)) continue;
     TRY(links.remove_address(link, own.address, own.bits));
     for (const RouteEntry& route : TRY(links.routes()))
       if (route.index == link && route.to == IpRange(own.first(), own.bits)) TRY(links.remove_route(route));
