@@ -360,8 +360,28 @@ std::optional<Comparison> Account::compare_shared(const Release::Item& item, con
     if (!names_owner) (*would_be)["metadata"]["annotations"][key] = annotation.value();
   }
   Comparison out{.live = live, .fields = differing_fields(live, *would_be, true)};
-  out.is_contested = !out.fields.empty();
+  if (!out.fields.empty()) out.contest = Comparison::kShared;
   return out;
+}
+
+Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item, const Json& live) const {
+  if (bundled_crds_.contains(item.id.name) || !lacks_fields_of(live, item.object())) return Comparison::kUncontested;
+  // Otherwise an object that uses a missing field is refused, which reports itself.
+  return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
+}
+
+// Nothing if the CRD may be adopted.
+std::optional<Comparison> Account::compare_foreign_crd(const Release::Item& item, const Json& live) const {
+  const Json crd = item.object();
+  if (!lacks_fields_of(crd, live)) return std::nullopt;
+  const bool is_bundled = bundled_crds_.contains(item.id.name), adds_fields = lacks_fields_of(live, crd);
+  // It may be a newer one that drops deprecated fields, which other tools apply. A hub's package hides what is of
+  // crds/.
+  const bool is_taken_from_user =
+      rules_of(application_).name == "Skerry" && annotation_in(live, kApplicationMark).empty();
+  if (adds_fields && !is_bundled && !is_taken_from_user) return std::nullopt;
+  return Comparison{.live = live,
+                    .contest = is_bundled && !adds_fields ? Comparison::kUncontested : Comparison::kNotAdopted};
 }
 
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
@@ -381,23 +401,17 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     return out;
   }
   const bool is_crd = item.id.is("apiextensions.k8s.io", "CustomResourceDefinition");
-  const bool is_bundled_crd = is_crd && bundled_crds_.contains(item.id.name);
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
     const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
-    out.is_contested = is_crd && !is_bundled_crd && !is_moving && lacks_fields_of(out.live, item.object());
+    if (is_crd && !is_moving) out.contest = contest_about_shared_crd(item, out.live);
     if (item.id.is_foundation()) return out;
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
   if (is_crd && !owns(out.live) && !api::is_unchanged_built_in((*stored)->meta()))
-    if (const Json crd = item.object(); lacks_fields_of(crd, out.live)) {
-      // A newer definition may drop deprecated fields. Helm does not write an existing CRD of crds/ even then.
-      const bool adds_fields = lacks_fields_of(out.live, crd);
-      if (is_bundled_crd || !adds_fields)
-        return Comparison{.live = out.live, .is_contested = adds_fields || !is_bundled_crd};
-    }
+    if (auto kept = compare_foreign_crd(item, out.live)) return std::move(*kept);
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);

@@ -18,10 +18,12 @@ namespace skerry::gitops {
 struct Comparison {
   enum Verdict { kSame, kMissing, kChanged, kToReplace };
   Verdict verdict = kSame;
-  Json live{};                // null where it is missing
-  Json fields{};              // differing_fields()
-  std::string takeover{};     // for an event, if the object was written and was kubectl's or Helm's until then
-  bool is_contested = false;  // somebody else owns it and defines it differently; the verdict is kSame
+  Json live{};             // null where it is missing
+  Json fields{};           // differing_fields()
+  std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
+  // Somebody else defines it differently, so it is not written. The verdict is kSame.
+  enum Contest { kUncontested, kShared, kSharedWithoutLoss, kNotAdopted };
+  Contest contest = kUncontested;
 };
 
 // Whether check_claim() has failed only because the owner has not applied its newest files. That is no fault so far.
@@ -96,6 +98,8 @@ class Account {
                                            bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
+  Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
+  std::optional<Comparison> compare_foreign_crd(const Release::Item& item, const Json& live) const;
   Json ignore_rules_for(const Release::Item& item) const;
   // `must_be_active`: a ScaledObject that is refused does not count.
   bool is_autoscaled(const ObjectId& id, bool must_be_active = false);

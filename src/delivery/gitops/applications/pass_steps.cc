@@ -224,7 +224,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
     return {account_.get(item.id) ? trouble(error) : failed_read(error)};
   }
   note_rollback_of(item.id, found);
-  if (found->is_contested) note_contested(item.id, *found);
+  if (found->contest != Comparison::kUncontested) note_contested(item.id, *found);
   if (!found->takeover.empty()) tell(false, "TakenOver", item.id.text() + " " + found->takeover);
   if (found->verdict == Comparison::kToReplace) {
     record_.replaced.insert(key);
@@ -253,11 +253,12 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
 void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found) {
   const std::string owner = annotation_in(found.live, kApplicationMark);
   const std::string why =
-      owner.empty() ? "it has fields that this definition would drop; to replace it, apply it with kubectl"
-                    : "the Application " + owner + " owns it and defines it differently; remove one definition";
+      found.contest == Comparison::kNotAdopted
+          ? "it has fields that this definition would drop; to replace it, apply it with kubectl"
+          : "the Application " + owner + " owns it and defines it differently; remove one definition";
   note_difference(drift_, id, found);
   findings_.contested = id.text() + ": " + why;
-  if (id.is_foundation()) return;  // Charts commonly bundle different versions of a CRD.
+  if (found.contest != Comparison::kShared) return;
   // In Flux too, a Kustomization's definition lasts, because the HelmRelease does not correct drift.
   const Json other = account_.neighbour(applications_gvr(), api::split_key(owner).second).value_or(Json());
   if (rules_.name == "HelmRelease" && json::str(spec_, "drift") != "Repair" && rules_of(other).name == "Kustomization")
@@ -291,7 +292,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
     mend = true;
     found = compare_item(item, mend);
   }
-  if (found && found->is_contested) note_contested(item.id, *found);
+  if (found && found->contest != Comparison::kUncontested) note_contested(item.id, *found);
   if (unrestored && mend) note_rollback_of(item.id, found);
   if (!reached && (!found || found->verdict != Comparison::kSame)) note_unapplied(item.id);
   if (!found) {

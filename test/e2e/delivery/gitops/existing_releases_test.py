@@ -8,7 +8,7 @@ from follower import APPS, CORE, Follower, git
 from lib import check, done, sh
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-SMALL, LARGE = ["name"], ["name", "size"]
+SMALL, LARGE, OTHER = ["name"], ["name", "size"], ["color", "name"]
 
 
 def chart(name, *objects, **files):
@@ -49,7 +49,7 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 {apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
-            "plain/a.yaml": documents(crd("tills", SMALL)), "newer/a.yaml": documents(crd("shelves", LARGE))})
+            "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
 runs = finish_pods(s)
 s.make("Source", "work", git={"url": git.url()})
@@ -79,8 +79,8 @@ s.must("POST", CRDS, crd("scales", SMALL))
 install("older")
 check(fields_of("tills") == LARGE, "a chart's older CRD does not replace that of somebody else")
 check(fields_of("scales") == LARGE, "a newer one does")
-check(install("plain", "SharedObject")["health"] == "Healthy" and fields_of("tills") == LARGE, "an older manifest is reported")
-sh(*s.command("apply", "-f", "-"), input=json.dumps(crd("tills", SMALL)))
+check(install("plain", "SharedObject")["health"] == "Healthy" and fields_of("tills") == LARGE, "a manifest that would drop a field is reported")
+sh(*s.command("apply", "-f", "-"), input=json.dumps(crd("tills", OTHER)))
 s.becomes("until it is applied with kubectl", "Synced", name="plain")
 install("newer", "SharedObject")
 s.push({"older/crds/b.yaml": documents(crd("scales", LARGE))})
