@@ -18,6 +18,8 @@ struct AbsentNetwork final : NetworkProvider {
   Result<network::PodNetwork*> create_pod_network(const std::string&) override { return UnusedRuntime::none(); }
   void start_services(network::PodNetwork&) override {}
   Result<bool> admit_pod(const Json&, const std::vector<std::string>&) override { return true; }
+  void restart_for_new_pod_cidr() override {}
+  std::string policy_fault() const override { return {}; }
   void release_pod(const std::string&) override {}
 };
 
