@@ -90,14 +90,18 @@ Status ApplicationPass::keep() {
     hinder("AccountNotFound", known.error().message, false);
     return report(summarize(record_, findings_));
   }
-  latest_ = newest_release();
-  if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
-  if (findings_.obstacle == "RenderFailed") TRY(postpone_render_failure());
-  if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
-  if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
   const bool hook_was_running = hook_is_running();
-  status_.erase("pruneToken");
-  if (latest_) TRY(consider(*latest_));
+  // The second round comes before walk(), which could undo as drift what the chart is about to look up.
+  do {
+    pending_ = nullptr;
+    latest_ = newest_release();
+    if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+    if (findings_.obstacle == "RenderFailed") TRY(postpone_render_failure());
+    if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
+    if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
+    status_.erase("pruneToken");
+    if (latest_) TRY(consider(*latest_));
+  } while (std::exchange(renders_again_, false));
   if (current_) TRY(walk());
   else findings_.health.state = Health::kMissing;
   TRY(run_failure_hooks());

@@ -339,6 +339,7 @@ class ApplicationPass {
   bool waits_for_others_ = false;
   bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched
   bool has_rendered_ = false;                            // latest_, in this pass
+  bool renders_again_ = false;                           // in this pass
   bool timed_out_ = false;                               // the current step
   std::vector<Json> blocked_services_;                   // manifests that wait for the address of another Service
   std::vector<Json> unschedulable_workloads_;            // that this release has created

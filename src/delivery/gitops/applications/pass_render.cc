@@ -161,8 +161,7 @@ bool ApplicationPass::repeats_lookups(const Release& latest, bool is_retry) {
   if (is_retry && !memory_.was_suspended) return false;  // Another rendering could restart the count of retries.
   if (!latest.looked_up || has_rendered_ || std::exchange(memory_.rendered_after_wait, true)) return false;
   memory_.rendered_for = record_.inputs = "";
-  again_in(milliseconds(1));
-  hinder("DependencyNotReady", "its chart is being rendered again after a wait", false);
+  renders_again_ = true;
   return true;
 }
 
