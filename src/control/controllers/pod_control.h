@@ -35,8 +35,7 @@ struct PodDisruption {
 };
 // Both fail with Conflict if the pod has changed. The first leaves a pod alone that has terminated.
 Result<api::ObjectPtr> mark_pod_failed(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why);
-// Does not wait for the node. A pod that a finalizer keeps is marked as failed, because its Job and volumes wait for
-// that.
+// Does not wait for the node. A pod that a finalizer keeps is marked as failed, for which its Job and volumes wait.
 Status force_delete_pod(client::Client& client, const api::ObjectPtr& pod, const PodDisruption& why);
 
 // What an event about a pod that was made or removed says, or why it was not.

@@ -375,8 +375,8 @@ std::optional<Comparison> Account::compare_foreign_crd(const Release::Item& item
   const Json crd = item.object();
   if (!lacks_fields_of(crd, live)) return std::nullopt;
   const bool is_bundled = bundled_crds_.contains(item.id.name), adds_fields = lacks_fields_of(live, crd);
-  // It may be a newer one that drops deprecated fields, which other tools apply. A hub's package hides what is of
-  // crds/.
+  // One that also adds fields may be newer, and other tools apply it. A hub's package does not say which CRDs come
+  // from crds/, so Skerry's own Applications are careful with all.
   const bool is_taken_from_user =
       rules_of(application_).name == "Skerry" && annotation_in(live, kApplicationMark).empty();
   if (adds_fields && !is_bundled && !is_taken_from_user) return std::nullopt;

@@ -155,8 +155,7 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   return release;
 }
 
-// True if a release that has waited is rendered again first. A Secret that `lookup` missed may have been restored
-// since.
+// True if a release that has waited is rendered again first: a Secret that `lookup` missed may exist by now.
 bool ApplicationPass::repeats_lookups(const Release& latest, bool is_retry) {
   if (is_retry && !memory_.was_suspended) return false;  // Another rendering could restart the count of retries.
   if (!latest.looked_up || has_rendered_ || std::exchange(memory_.rendered_after_wait, true)) return false;
