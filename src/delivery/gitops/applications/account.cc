@@ -370,18 +370,22 @@ Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item,
   return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
 }
 
-// Nothing if the CRD may be adopted.
-std::optional<Comparison> Account::compare_foreign_crd(const Release::Item& item, const Json& live) const {
+// Nothing if the CRD may be written. One that would lose fields is not, unless the user has asked for that.
+std::optional<Comparison> Account::spare_crd(const Release::Item& item, const Json& live) const {
+  const bool is_bundled = bundled_crds_.contains(item.id.name), is_own = owns(live);
+  if (is_own && !is_bundled && !rolls_back_) return std::nullopt;
   const Json crd = item.object();
-  if (!lacks_fields_of(crd, live)) return std::nullopt;
-  const bool is_bundled = bundled_crds_.contains(item.id.name), adds_fields = lacks_fields_of(live, crd);
-  // One that also adds fields may be newer, and other tools apply it. A hub's package does not say which CRDs come
-  // from crds/, so Skerry's own Applications are careful with all.
-  const bool is_taken_from_user =
-      rules_of(application_).name == "Skerry" && annotation_in(live, kApplicationMark).empty();
-  if (adds_fields && !is_bundled && !is_taken_from_user) return std::nullopt;
+  // The API server refuses to drop a stored version, which the rollback then reports.
+  if (!lacks_fields_of(crd, live) || (rolls_back_ && lacks_stored_version_of(crd, live))) return std::nullopt;
+  const bool adds_fields = lacks_fields_of(live, crd);
+  // One that also adds fields may be newer. A hub's package does not say which CRDs come from crds/, so Skerry's own
+  // Applications treat a user's CRD as a chart does.
+  const bool may_be_newer = is_own ? !rolls_back_ && previous_(item.id) != crd
+                                   : !is_bundled && (rules_of(application_).name != "Skerry" ||
+                                                     !annotation_in(live, kApplicationMark).empty());
+  if (adds_fields && may_be_newer) return std::nullopt;
   return Comparison{.live = live,
-                    .contest = is_bundled && !adds_fields ? Comparison::kUncontested : Comparison::kNotAdopted};
+                    .contest = is_bundled && !adds_fields ? Comparison::kUncontested : Comparison::kSpared};
 }
 
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
@@ -410,8 +414,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
-  if (is_crd && !owns(out.live) && !api::is_unchanged_built_in((*stored)->meta()))
-    if (auto kept = compare_foreign_crd(item, out.live)) return std::move(*kept);
+  if (is_crd && !api::is_unchanged_built_in((*stored)->meta()))
+    if (auto kept = spare_crd(item, out.live)) return std::move(*kept);
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);

@@ -22,7 +22,7 @@ struct Comparison {
   Json fields{};           // differing_fields()
   std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
   // Somebody else defines it differently, so it is not written. The verdict is kSame.
-  enum Contest { kUncontested, kShared, kSharedWithoutLoss, kNotAdopted };
+  enum Contest { kUncontested, kShared, kSharedWithoutLoss, kSpared };
   Contest contest = kUncontested;
 };
 
@@ -99,7 +99,7 @@ class Account {
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
-  std::optional<Comparison> compare_foreign_crd(const Release::Item& item, const Json& live) const;
+  std::optional<Comparison> spare_crd(const Release::Item& item, const Json& live) const;
   Json ignore_rules_for(const Release::Item& item) const;
   // `must_be_active`: a ScaledObject that is refused does not count.
   bool is_autoscaled(const ObjectId& id, bool must_be_active = false);

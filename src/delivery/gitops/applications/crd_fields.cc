@@ -19,17 +19,29 @@ bool drops_fields_of(const Json& schema, const Json& other) {
   });
 }
 
+// Null if there is none.
+const Json& version_named(const Json& crd, const std::string& name) {
+  static const Json kNone;
+  for (const Json& version : json::list_of(json::find(crd, "spec"), "versions"))
+    if (json::str(version, "name") == name) return version;
+  return kNone;
+}
+
 }  // namespace
 
 bool lacks_fields_of(const Json& crd, const Json& other) {
-  const Json& versions = json::list_of(json::find(crd, "spec"), "versions");
   return std::ranges::any_of(json::list_of(json::find(other, "spec"), "versions"), [&](const Json& version) {
-    const auto has_name = [&](const Json& own) { return json::str(own, "name") == json::str(version, "name"); };
-    const auto own = std::find_if(versions.begin(), versions.end(), has_name);
+    const std::string name = json::str(version, "name");
+    const Json& own = version_named(crd, name);
     return json::boolean(version, "served") &&
-           (own == versions.end() || drops_fields_of(json::find(*own, {"schema", "openAPIV3Schema"}),
-                                                     json::find(version, {"schema", "openAPIV3Schema"})));
+           (own.is_null() || drops_fields_of(json::find(own, {"schema", "openAPIV3Schema"}),
+                                             json::find(version, {"schema", "openAPIV3Schema"})));
   });
+}
+
+bool lacks_stored_version_of(const Json& crd, const Json& live) {
+  return std::ranges::any_of(json::strings(json::find(live, {"status", "storedVersions"})),
+                             [&](const std::string& name) { return version_named(crd, name).is_null(); });
 }
 
 std::set<std::string> bundled_crds_of(const Release& release) {

@@ -253,7 +253,7 @@ ApplicationPass::Applied ApplicationPass::apply_item(const Release::Item& item) 
 void ApplicationPass::note_contested(const ObjectId& id, const Comparison& found) {
   const std::string owner = annotation_in(found.live, kApplicationMark);
   const std::string why =
-      found.contest == Comparison::kNotAdopted
+      found.contest == Comparison::kSpared
           ? "it has fields that this definition would drop; to replace it, apply it with kubectl"
           : "the Application " + owner + " owns it and defines it differently; remove one definition";
   note_difference(drift_, id, found);

@@ -49,6 +49,7 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 {apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
+            "undone/a.yaml": documents(crd("carts", SMALL)),
             "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
 runs = finish_pods(s)
@@ -85,6 +86,13 @@ s.becomes("until it is applied with kubectl", "Synced", name="plain")
 install("newer", "SharedObject")
 s.push({"older/crds/b.yaml": documents(crd("scales", LARGE))})
 s.until("the newer definition is applied once the other is removed", lambda: fields_of("shelves") == LARGE)
+
+s.becomes("the chart is downgraded", "Synced", s.push({"older/crds/b.yaml": documents(crd("scales", SMALL))}), "older")
+check(fields_of("scales") == LARGE, "and its own CRD keeps its fields")
+install("undone", rollback=True)
+failing = job("check", "Failed", {"helm.sh/hook": "post-upgrade"})
+s.becomes("an upgrade with a larger CRD fails", "RolledBack", s.push({"undone/a.yaml": documents(crd("carts", LARGE), failing)}), "undone")
+check(fields_of("carts") == LARGE, "the rollback keeps the field, which objects may use by now")
 
 print("lookup")
 install("restored", "Suspended", suspend=True)
