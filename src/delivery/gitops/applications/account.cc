@@ -370,22 +370,23 @@ Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item,
   return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
 }
 
-// Nothing if the CRD may be written. One that would lose fields is not, unless the user has asked for that.
+// Nothing if the CRD may be written. Objects would lose the fields that it loses.
 std::optional<Comparison> Account::spare_crd(const Release::Item& item, const Json& live) const {
-  const bool is_bundled = bundled_crds_.contains(item.id.name), is_own = owns(live);
-  if (is_own && !is_bundled && !rolls_back_) return std::nullopt;
   const Json crd = item.object();
   // The API server refuses to drop a stored version, which the rollback then reports.
   if (!lacks_fields_of(crd, live) || (rolls_back_ && lacks_stored_version_of(crd, live))) return std::nullopt;
-  const bool adds_fields = lacks_fields_of(live, crd);
-  // One that also adds fields may be newer. A hub's package does not say which CRDs come from crds/, so Skerry's own
-  // Applications treat a user's CRD as a chart does.
-  const bool may_be_newer = is_own ? !rolls_back_ && previous_(item.id) != crd
-                                   : !is_bundled && (rules_of(application_).name != "Skerry" ||
-                                                     !annotation_in(live, kApplicationMark).empty());
-  if (adds_fields && may_be_newer) return std::nullopt;
-  return Comparison{.live = live,
-                    .contest = is_bundled && !adds_fields ? Comparison::kUncontested : Comparison::kSpared};
+  const bool is_bundled = bundled_crds_.contains(item.id.name), is_own = owns(live);
+  if (!lacks_fields_of(live, crd)) {  // It would only remove fields, which a change in the Source may ask for.
+    if (is_own && !is_bundled && !rolls_back_ && previous_(item.id) != crd) return std::nullopt;
+    return Comparison{.live = live, .contest = is_bundled ? Comparison::kUncontested : Comparison::kSpared};
+  }
+  // Each has fields that the other lacks. A hub's package does not say which of its manifests come from crds/.
+  const bool may_be_bundled = rules_of(application_).name == "Skerry" && !ignores_unknown_fields_ &&
+                              annotation_in(live, kApplicationMark).empty();
+  const bool is_spared =
+      is_own ? is_bundled && !rolls_back_ && previous_(item.id) == crd : is_bundled || may_be_bundled;
+  if (!is_spared) return std::nullopt;
+  return Comparison{.live = live, .contest = Comparison::kSpared};
 }
 
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
@@ -414,8 +415,6 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
   }
-  if (is_crd && !api::is_unchanged_built_in((*stored)->meta()))
-    if (auto kept = spare_crd(item, out.live)) return std::move(*kept);
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
   const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);
@@ -423,6 +422,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     agreeing_.insert(state);
     return out;
   }
+  if (is_crd && !api::is_unchanged_built_in((*stored)->meta()))
+    if (auto kept = spare_crd(item, out.live)) return std::move(*kept);
 
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
