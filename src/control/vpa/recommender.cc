@@ -66,7 +66,7 @@ void Recommender::note_oom_kills(const Pods& pods, MonoTime now) {
         if (!restarts_ || ends <= (*restarts_)[key] || json::str(end, "reason") != "OOMKilled" ||
             !containers_.contains(name))
           continue;
-        const Json& container = entry_named(json::find(pod, {"spec", list}), "name", name);
+        const Json& container = json::entry_with(json::find(pod, {"spec", list}), "name", name);
         const Json& resources = json::find(status.contains("resources") ? status : container, "resources");
         const double request = Quantity::from_json(json::find(resources, {"requests", "memory"})).as_double();
         histories_.try_emplace(name, now).first->second.add(
@@ -81,7 +81,7 @@ Json Recommender::recommend(const Spec& spec, const Json& before) const {
     for (const Json& entry : json::array_or_empty(before)) names.insert(json::str(entry, "containerName"));
   Json all = Json::array();
   for (const std::string& name : names) {
-    Json uncapped = json::find(entry_named(before, "containerName", name), "uncappedTarget");
+    Json uncapped = json::find(json::entry_with(before, "containerName", name), "uncappedTarget");
     if (const auto history = histories_.find(name); history != histories_.end())
       uncapped = history->second.recommend(uncapped);
     const ContainerPolicy& policy = spec.policy_of(name);
@@ -103,7 +103,7 @@ Json Recommender::recommend(const Spec& spec, const Json& before) const {
 bool adds_subject(const Json& before, const Json& after) {
   for (const Json& entry : json::array_or_empty(after)) {
     const std::string name = json::str(entry, "containerName");
-    const Json& known = json::find(entry_named(before, "containerName", name), "target");
+    const Json& known = json::find(json::entry_with(before, "containerName", name), "target");
     for (const auto& resource : json::object_or_empty(json::find(entry, "target")).items())
       if (!known.contains(resource.key())) return true;
   }

@@ -67,7 +67,7 @@ std::vector<Change> changes_for(const Json& pod, const Spec& spec, const Json& a
     for (const Json& container : json::list_of(json::find(pod, "spec"), list)) {
       if (list == "initContainers" && !api::is_sidecar(container)) continue;
       const std::string name = json::str(container, "name");
-      const Json& recommended = entry_named(recommendations, "containerName", name);
+      const Json& recommended = json::entry_with(recommendations, "containerName", name);
       const ContainerPolicy& policy = spec.policy_of(name);
       for (const std::string& resource : policy.resources) {
         const auto amount = [&](const Json& in, const char* of) {

@@ -112,11 +112,4 @@ std::vector<api::OwnerReference> controllers_of(const api::Meta& pod, const Find
   return owners;
 }
 
-const Json& entry_named(const Json& entries, const char* field, const std::string& name) {
-  static const Json kNone;
-  for (const Json& entry : json::array_or_empty(entries))
-    if (json::str(entry, field) == name) return entry;
-  return kNone;
-}
-
 }  // namespace skerry::vpa

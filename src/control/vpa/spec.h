@@ -48,7 +48,4 @@ using FindOwner = std::function<api::ObjectPtr(const api::Gvr& gvr, const std::s
 // A pod's controller, and as long as that is a built-in workload, its controller in turn.
 std::vector<api::OwnerReference> controllers_of(const api::Meta& pod, const FindOwner& find);
 
-// The entry of a list whose `field` is `name`, or null.
-const Json& entry_named(const Json& entries, const char* field, const std::string& name);
-
 }  // namespace skerry::vpa

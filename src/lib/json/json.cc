@@ -93,6 +93,12 @@ bool boolean(const Json& root, std::initializer_list<std::string_view> keys, boo
 const Json& array_or_empty(const Json& value) { return value.is_array() ? value : kEmptyArray; }
 const Json& object_or_empty(const Json& value) { return value.is_object() ? value : kEmptyObject; }
 
+const Json& entry_with(const Json& entries, std::string_view field, const Json& value) {
+  for (const Json& entry : array_or_empty(entries))
+    if (find(entry, field) == value) return entry;
+  return kNull;
+}
+
 std::vector<std::string> strings(const Json& value) {
   std::vector<std::string> out;
   for (const Json& item : array_or_empty(value))

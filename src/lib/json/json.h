@@ -53,6 +53,8 @@ Json object_of(std::string_view key, Value&& value, Rest&&... rest) {
 const Json& array_or_empty(const Json& value);
 const Json& object_or_empty(const Json& value);
 inline const Json& list_of(const Json& object, std::string_view key) { return array_or_empty(find(object, key)); }
+// The first entry of an array whose `field` is `value`, or null.
+const Json& entry_with(const Json& entries, std::string_view field, const Json& value);
 // The strings of an array, without what else is in it; none where it is missing.
 std::vector<std::string> strings(const Json& value);
 

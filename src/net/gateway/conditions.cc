@@ -21,7 +21,7 @@ Conditions::Conditions(const World& world, const Item& item, const Json& holder)
 
 void Conditions::set(const char* type, bool status, const std::string& reason, const std::string& message) {
   const Json wanted = type;
-  const Json& before = element_with(before_, "type", wanted);
+  const Json& before = json::entry_with(before_, "type", wanted);
   const char* word = status ? "True" : "False";
   Json& condition = list_.emplace_back();
   condition["type"] = type;
@@ -37,20 +37,13 @@ void Conditions::unless(const char* type, const Fault& fault) {
   set(type, !fault, fault ? fault.reason : type, fault.message);
 }
 
-const Json& element_with(const Json& list, std::string_view field, const Json& value) {
-  static const Json none;
-  for (const Json& element : json::array_or_empty(list))
-    if (json::find(element, field) == value) return element;
-  return none;
-}
-
 Relatives::Relatives(const Item& item, const char* list, const char* reference)
     : item_(item), list_(list), reference_(reference) {
   for (const Json& entry : json::list_of(item.status(), list))
     (json::str(entry, "controllerName") == kController ? had_ : others_).push_back(entry);
 }
 
-const Json& Relatives::before(const Json& reference) const { return element_with(had_, reference_, reference); }
+const Json& Relatives::before(const Json& reference) const { return json::entry_with(had_, reference_, reference); }
 
 void Relatives::add(const Json& reference, const Conditions& conditions) {
   Json& entry = own_.emplace_back();

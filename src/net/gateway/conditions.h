@@ -23,9 +23,6 @@ class Conditions {
   Json list_ = Json::array();
 };
 
-// The element of `list` whose `field` is `value`, or null.
-const Json& element_with(const Json& list, std::string_view field, const Json& value);
-
 // The parents of a route, or the ancestors of a policy: a list in which each controller has entries of its own.
 class Relatives {
  public:

@@ -113,7 +113,7 @@ std::string front_key(const Item& gateway) {
 }
 
 std::string gateway_behind(const Json& service) {
-  const Json& owner = element_with(json::find(service, {"metadata", "ownerReferences"}), "controller", true);
+  const Json& owner = json::entry_with(json::find(service, {"metadata", "ownerReferences"}), "controller", true);
   const bool is_front = json::find(service, {"metadata", "labels"}).contains(api::kGatewayPart);
   return is_front && json::str(owner, "kind") == "Gateway" ? json::str(owner, "uid") : "";
 }
@@ -136,8 +136,8 @@ Json front_service(const Item& gateway, const std::vector<Listener>& listeners, 
   Json ports = Json::array();
   for (const Listener& listener : listeners) {
     const std::string name = front_port_name(listener);
-    if (!listener.has_place() || !element_with(ports, "name", name).is_null()) continue;
-    Json port = element_with(json::find(spec, "ports"), "name", name);
+    if (!listener.has_place() || !json::entry_with(ports, "name", name).is_null()) continue;
+    Json port = json::entry_with(json::find(spec, "ports"), "name", name);
     port["name"] = name;
     port["port"] = listener.port;
     port["protocol"] = listener.udp() ? "UDP" : "TCP";

@@ -71,7 +71,7 @@ void note_in_listener(const FieldPlace& listener, const Json& frontend) {
     if (!tls["certificateRefs"].value().empty()) tls["certificateRefs"].ignore("TLS is passed through");
     return;
   }
-  const Json& of_port = element_with(json::find(frontend, "perPort"), "port", listener["port"].value());
+  const Json& of_port = json::entry_with(json::find(frontend, "perPort"), "port", listener["port"].value());
   const Json& clients = of_port.is_null() ? json::find(frontend, "default") : json::find(of_port, "tls");
   if (protocol == "TLS" && clients.contains("validation"))
     listener.ignore("spec.tls.frontend checks the clients of HTTPS listeners only");

@@ -38,7 +38,7 @@ void choose_certificates(Keys& keys, Room& plan, Listener& l) {
 
 void choose_clients(const World& world, const Item& gateway, Keys& keys, Room& plan, Listener& l) {
   const Json& frontend = json::find(gateway.spec("tls"), "frontend");
-  const Json& of_port = element_with(json::find(frontend, "perPort"), "port", l.port);
+  const Json& of_port = json::entry_with(json::find(frontend, "perPort"), "port", l.port);
   const Json& validation =
       of_port.is_null() ? json::find(frontend, {"default", "validation"}) : json::find(of_port, {"tls", "validation"});
   if (validation.is_null()) return;
@@ -109,7 +109,7 @@ Json listener_statuses(const World& world, const Item& owner, const std::vector<
   Json statuses = Json::array();
   for (const Listener& l : all) {
     if (l.owner != &owner) continue;
-    Conditions conditions(world, owner, element_with(json::find(owner.status(), "listeners"), "name", l.name));
+    Conditions conditions(world, owner, json::entry_with(json::find(owner.status(), "listeners"), "name", l.name));
     conditions.unless("Accepted", l.refused);
     conditions.set("Conflicted", bool(l.conflict), l.conflict ? l.conflict.reason : "NoConflicts", l.conflict.message);
     conditions.unless("ResolvedRefs", l.unresolved);

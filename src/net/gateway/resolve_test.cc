@@ -157,7 +157,7 @@ TEST_CASE("gateway: a status that was written is not written again, and keeps wh
   scene.world.now = "later";
   CHECK(scene.status(1) == scene.world.items[1].status());
   CHECK(scene.status(2).is_null());
-  CHECK(!element_with(scene.status(1)["conditions"], "type", "example.com/Checked").is_null());
+  CHECK(!json::entry_with(scene.status(1)["conditions"], "type", "example.com/Checked").is_null());
   CHECK(scene.world.items[2].status()["parents"].size() == 2);
 }
 
