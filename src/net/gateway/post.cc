@@ -239,7 +239,7 @@ Json Post::plan(const Json& front) const {
   for (const Listener& l : listeners_) {
     const std::string name = front_port_name(l);
     const int64_t node_port =
-        json::integer(element_with(json::find(front, {"spec", "ports"}), "name", name), "nodePort");
+        json::integer(json::entry_with(json::find(front, {"spec", "ports"}), "name", name), "nodePort");
     if (!l.has_place() || node_port == 0) continue;
     Json& door = plan["doors"][name];
     door["port"] = l.port;
@@ -298,8 +298,9 @@ void Post::add_statuses(std::map<const Item*, Json>& statuses) const {
   if (refused || none_served) idle = {"Invalid", (refused ? refused : some).message};
 
   Conditions conditions(world_, gateway_, gateway_.status());
-  if (!refused && some) conditions.set("Accepted", true, some.reason, some.message);
-  else conditions.unless("Accepted", refused);
+  if (refused) conditions.unless("Accepted", refused);
+  else if (some) conditions.set("Accepted", true, some.reason, some.message + "; the others are " + kAcceptedBySkerry);
+  else conditions.set("Accepted", true, "Accepted", kAcceptedBySkerry);
   conditions.unless("Programmed", idle);
   conditions.unless("ResolvedRefs", unresolved);
   if (any_client)

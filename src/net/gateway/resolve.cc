@@ -62,11 +62,16 @@ class Resolver {
     return gateway_behind(front) == json::str(gateway.object, {"metadata", "uid"}) ? front : Json();
   }
 
+  bool was_served(const Item& gateway) const {
+    const Json& accepted = json::entry_with(json::find(gateway.status(), "conditions"), "type", "Accepted");
+    return json::str(accepted, "message").ends_with(kAcceptedBySkerry) || !front_of(gateway).is_null();
+  }
+
   void add_gateway(const Item& gateway) {
     const std::string name = json::str(gateway.object, {"spec", "gatewayClassName"});
     const auto of_class = classes_.find(name);
     // A Gateway that Skerry serves outlives its class, as it does where a finalizer keeps the class.
-    if (of_class == classes_.end() && (other_classes_.contains(name) || front_of(gateway).is_null())) return;
+    if (of_class == classes_.end() && (other_classes_.contains(name) || !was_served(gateway))) return;
     Fault refused = of_class == classes_.end() ? Fault() : of_class->second;
     if (!gateways_.take(gateway.ns, 1)) refused.note({"Invalid", "there are too many Gateways"});
     parents_["Gateway " + gateway.key()] = {&posts_.emplace_back(world_, gateway, refused, keys_), &gateway};

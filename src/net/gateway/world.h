@@ -13,6 +13,8 @@
 namespace skerry::gateway {
 
 inline constexpr char kGroup[] = "gateway.networking.k8s.io", kController[] = "skerry.io/gateway";
+// Ends the message of a Gateway's Accepted condition, because its status has no field that names the controller.
+inline constexpr char kAcceptedBySkerry[] = "accepted by skerry.io/gateway";
 
 // An object of the Gateway API.
 struct Item {

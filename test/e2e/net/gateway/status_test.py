@@ -38,6 +38,8 @@ s.must("DELETE", path_of("GatewayClass", "second"))
 s.route("later", "orphan", at("/", to("web")))
 s.has("HTTPRoute", "later", Accepted="Accepted")
 check(s.cluster_address("orphan") == front, "a Gateway is still served after its class is deleted")
+s.must("DELETE", CORE + "services/gateway-orphan")
+s.until("and gets its Service back", lambda: s.admin("GET", CORE + "services/gateway-orphan")[0] == 200)
 s.must("DELETE", path_of("HTTPRoute", "later"))
 s.must("DELETE", path_of("Gateway", "orphan"))
 
