@@ -84,8 +84,7 @@ Result<client::Outcome> ApplicationPass::run() {
 Status ApplicationPass::keep() {
   TRY(set_finalizer(true));
   record_.retries_on_resume |= findings_.suspended && rules_.name == "HelmRelease" && !record_.failed.empty();
-  memory_.rendered_after_wait &= !findings_.suspended;
-  memory_.was_suspended |= findings_.suspended;
+  if (memory_.rendering == Memory::Rendering::kOfThisPass) memory_.rendering = Memory::Rendering::kOfUnknownAge;
   if (Status known = account_.sign_in(); !known) {
     hinder("AccountNotFound", known.error().message, false);
     return report(summarize(record_, findings_));
@@ -99,6 +98,7 @@ Status ApplicationPass::keep() {
     if (findings_.obstacle == "RenderFailed") TRY(postpone_render_failure());
     if (latest_) latest_->interpret(record_.latest == record_.current ? rules_named(record_.tool) : rules_);
     if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
+    if (findings_.suspended && (!latest_ || latest_->looked_up)) memory_.rendering = Memory::Rendering::kOutdated;
     status_.erase("pruneToken");
     if (latest_) TRY(consider(*latest_));
   } while (std::exchange(renders_again_, false));
@@ -222,8 +222,13 @@ Status ApplicationPass::consider(const Release& latest) {
               (catches_up && replaces_running_hook(latest)))) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
-  } else if (!findings_.suspended && (asked_ || undoes || !repeats_lookups(latest, is_retry))) {
-    memory_.rendered_after_wait = memory_.was_suspended = false;
+  } else if (findings_.suspended) {
+    return {};
+  } else if (latest.looked_up && memory_.rendering == Memory::Rendering::kOfUnknownAge && !asked_ && !undoes &&
+             !is_retry) {  // Another rendering could restart the count of retries.
+    render_again(Memory::Rendering::kRepeated);
+  } else {
+    memory_.rendering = Memory::Rendering::kOfUnknownAge;
     if (!remove_unstarted_hook() && running_hook_exists())
       tell(true, "HookNotRemoved",
            "the rollback does not wait for the hook " + current_steps()[record_.step].items[0]->id.text());
@@ -247,14 +252,14 @@ Status ApplicationPass::consider(const Release& latest) {
 // The conditions that a rollback does not wait for. If one is not met, the obstacle is noted.
 bool ApplicationPass::may_begin(const Release& latest, const Rehearsal& rehearsal) {
   if (!dependencies_are_ready()) {
-    memory_.rendered_early = (spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
-                             (latest.looked_up && record_.healthy.empty());
+    // The chart may look for their kinds and objects.
+    if ((spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
+        (latest.looked_up && record_.healthy.empty()))
+      memory_.rendering = Memory::Rendering::kOutdated;
     return false;
   }
-  if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects
-    memory_.rendered_for = record_.inputs = "";
-    again_in(milliseconds(1));
-    hinder("DependencyNotReady", "its dependencies have just become ready", false);
+  if (memory_.rendering == Memory::Rendering::kOutdated && !findings_.suspended) {
+    render_again(Memory::Rendering::kOfUnknownAge);
     return false;
   }
   if (rehearsal.refusal.empty()) return true;

@@ -65,9 +65,14 @@ class ApplicationPass {
     // The namespaces and names of the Sources that files_of_clone() has read.
     std::set<std::pair<std::string, std::string>> clones;
     MonoTime render_again{};
-    bool rendered_early = false;  // before its dependencies were ready
     bool rendered_after_restore = false;
-    bool rendered_after_wait = false, was_suspended = false;  // since the last run began
+    // Whether the latest release still shows what a chart would find in the cluster.
+    enum class Rendering {
+      kOfUnknownAge,
+      kOfThisPass,
+      kRepeated,  // for the next run, which is done only once
+      kOutdated,  // The Application has been suspended, or has waited for its dependencies.
+    } rendering = Rendering::kOfUnknownAge;
     Backoff renders{seconds(2), seconds(1800)};
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
@@ -152,7 +157,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
-  bool repeats_lookups(const Release& latest, bool is_retry);
+  void render_again(Memory::Rendering then);
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
   bool has_relevant_health(const Release::Item& item) const;
@@ -338,7 +343,6 @@ class ApplicationPass {
   Intent intent_;
   bool waits_for_others_ = false;
   bool sync_is_postponed_ = false;                       // the request stays open until the Source has been fetched
-  bool has_rendered_ = false;                            // latest_, in this pass
   bool renders_again_ = false;                           // in this pass
   bool timed_out_ = false;                               // the current step
   std::vector<Json> blocked_services_;                   // manifests that wait for the address of another Service

@@ -151,17 +151,15 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);
-  has_rendered_ = true;
+  if (memory_.rendering != Memory::Rendering::kRepeated) memory_.rendering = Memory::Rendering::kOfThisPass;
   return release;
 }
 
-// True if a release that has waited is rendered again first: a Secret that `lookup` missed may exist by now.
-bool ApplicationPass::repeats_lookups(const Release& latest, bool is_retry) {
-  if (is_retry && !memory_.was_suspended) return false;  // Another rendering could restart the count of retries.
-  if (!latest.looked_up || has_rendered_ || std::exchange(memory_.rendered_after_wait, true)) return false;
+// In this pass, before the release begins: a kind or a Secret that the chart has missed may exist by now.
+void ApplicationPass::render_again(Memory::Rendering then) {
+  memory_.rendering = then;
   memory_.rendered_for = record_.inputs = "";
   renders_again_ = true;
-  return true;
 }
 
 // The APIs that have appeared since a chart looked for them. They count only once its release is installed.

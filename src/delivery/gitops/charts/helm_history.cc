@@ -151,15 +151,15 @@ Status HelmHistory::set_status(Entry& entry, const std::string& status) {
 
 Status HelmHistory::remove() {
   if (entries_.empty() || entries_.back().writer != uid_) return {};
+  const auto remove_record = [&](const api::Gvr& kind, const api::ObjectPtr& record) {
+    const Status removed = client_->remove(kind, ns_, record->meta().name);
+    // The account may have no rights on ConfigMaps, which only Helm's other driver uses.
+    const bool is_excused = !removed && kind == api::kConfigMaps && removed.error().is(Reason::kForbidden);
+    return removed || is_excused || removed.error().is(Reason::kNotFound) ? Status() : removed;
+  };
   const api::List config_maps = TRY(list_config_maps(""));
-  for (const api::ObjectPtr& record : config_maps.items)
-    if (const Status removed = client_->remove(api::kConfigMaps, ns_, record->meta().name);
-        !removed && !removed.error().is(Reason::kNotFound) && !removed.error().is(Reason::kForbidden))
-      return removed;
-  for (const Entry& entry : entries_)
-    if (Status removed = client_->remove(api::kSecrets, ns_, entry.secret->meta().name);
-        !removed && !removed.error().is(Reason::kNotFound))
-      return removed;
+  for (const api::ObjectPtr& record : config_maps.items) TRY(remove_record(api::kConfigMaps, record));
+  for (const Entry& entry : entries_) TRY(remove_record(api::kSecrets, entry.secret));
   entries_.clear();
   return {};
 }
