@@ -97,6 +97,7 @@ class BundleRenderer {
   Result<Rendered> kustomized(Rendered chart, const std::string& kustomization) {
     constexpr char kChartOutput[] = "fleet-manifests.yaml";
     Rendered out{.warnings = chart.warnings, .repeatable = chart.repeatable, .release = std::move(chart.release)};
+    out.definitions = chart.definitions;
     std::string manifests;
     for (size_t i = 0; i < chart.objects.size(); ++i) {
       Json& object = chart.objects[i];

@@ -96,6 +96,7 @@ Status read_manifest_files(Reading& reading, const std::vector<std::string>& pat
     }
     if (!documents) return documents.take_error();
     TRY(add_documents(path, std::move(*documents), weight, out));
+    if (path == kBundledCrdsFile && path == paths.front()) out.definitions = out.objects.size();
   }
   return {};
 }

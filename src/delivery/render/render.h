@@ -80,6 +80,9 @@ struct Cluster {
   std::function<void(const std::string& name)> note_missing_api = [](const std::string&) {};
 };
 
+// Where a hub puts the objects of a chart's crds/ when it sends manifests. It sorts before the hub's other files.
+inline constexpr char kBundledCrdsFile[] = "bundled-crds.skerry.json";
+
 struct Rendered {
   // Each has apiVersion, kind and a name, and a namespace exactly if its kind has; none twice, no Lists. A chart's
   // crds/ come first; its hooks are among them, known by their annotations, but not its tests.

@@ -34,7 +34,8 @@ struct Variant {
 // address.
 void share_with_last(const Variant& variant, std::vector<RenderedObjectPtr>& objects) {
   for (size_t i = 0; i < std::min(objects.size(), variant.last_objects.size()); ++i)
-    if (auto last = variant.last_objects[i].lock(); last && last != objects[i] && last->value == objects[i]->value)
+    if (auto last = variant.last_objects[i].lock();
+        last && last != objects[i] && last->is_bundled == objects[i]->is_bundled && last->value == objects[i]->value)
       objects[i] = std::move(last);
   variant.last_objects.assign(objects.begin(), objects.end());
 }
@@ -267,8 +268,10 @@ class CommitLayout final : public Layout {
     UsedRemotes as_in_material;
     auto release = TRY(tools_.render(commit_, recipe, std::move(cluster), as_in_material));
     for (size_t i = 0; i < release.objects.size(); ++i)
-      package.objects.push_back(std::make_shared<const RenderedObject>(
-          RenderedObject{std::move(release.objects[i]), std::move(release.origins[i])}));
+      package.objects.push_back(
+          std::make_shared<const RenderedObject>(RenderedObject{.value = std::move(release.objects[i]),
+                                                                .origin = std::move(release.origins[i]),
+                                                                .is_bundled = i < release.definitions}));
     return release.repeatable && !variant.material->asks_for_history;
   }
 
@@ -362,7 +365,9 @@ std::map<std::string, std::string> Package::files() const {
   std::map<std::string, std::string> out;
   if (objects.empty()) out["common.json"];
   for (const auto& object : objects) {
-    std::string& items = out[object->common ? "common.json" : "own.json"];
+    std::string& items = out[object->is_bundled ? render::kBundledCrdsFile
+                             : object->common   ? "common.json"
+                                                : "own.json"];
     items.append(items.empty() ? "" : ",\n").append(json::dump(object->value));
   }
   for (auto& [path, text] : out) text = R"({"apiVersion":"v1","kind":"List","items":[)" + text + "]}\n";

@@ -40,8 +40,9 @@ struct Target {
 
 struct RenderedObject {
   Json value{};
-  std::string origin{};  // file and line
-  bool common = false;   // the same for all sites that render this path
+  std::string origin{};     // file and line
+  bool common = false;      // the same for all sites that render this path
+  bool is_bundled = false;  // It comes from a chart's crds/.
 };
 using RenderedObjectPtr = std::shared_ptr<const RenderedObject>;
 

@@ -83,6 +83,21 @@ applications: [{name: a, path: new, sites: canary}, {name: a, path: a}])"},
   CHECK(inputs(kBodo) != north);
 }
 
+TEST_CASE("layout: a site can tell which of the hub's manifests come from a chart's crds/") {
+  const std::string crd = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ";
+  const PackagePtr package = package_of({{"fleet.yaml", "applications: [{name: a, path: a}]"},
+                                         {"a/Chart.yaml", "{apiVersion: v2, name: a, version: 1.0.0}"},
+                                         {"a/crds/a.yaml", crd + "bundled}}"},
+                                         {"a/templates/a.yaml", crd + "templated}}"}},
+                                        kOslo);
+  REQUIRE(package->sources.empty());
+  const auto out = render::render(tree::Tree::of(package->files()), *render::Recipe::from_spec(package->spec));
+  REQUIRE(out);
+  REQUIRE(out->objects.size() == 2);
+  CHECK(out->definitions == 1);
+  CHECK(json::str(out->objects[0], {"metadata", "name"}) == "bundled");
+}
+
 TEST_CASE("layout: a chart with chance travels as files, the same each time, without anything of other sites") {
   Files files{{"fleet.yaml", R"(
 sites: {oslo: {values: {pin: oslo-pin}}, rome: {values: {pin: rome-pin}}}

@@ -290,7 +290,6 @@ void Account::use_release(const Release& release, const std::string& occasion, J
   rewritten_ = std::move(rewritten);
   rolls_back_ = occasion == "rollback";
   autoscaled_.clear();
-  if (!json::find(application_, "spec").contains("argoCD")) bundled_crds_ = bundled_crds_of(release);
   for (const Release::Item& item : release.items) {
     if (!item.id.is("autoscaling", "HorizontalPodAutoscaler") && !item.id.is("keda.sh", "ScaledObject")) continue;
     const Json target = json::find(item.object(), {"spec", "scaleTargetRef"});
@@ -365,7 +364,7 @@ std::optional<Comparison> Account::compare_shared(const Release::Item& item, con
 }
 
 Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item, const Json& live) const {
-  if (bundled_crds_.contains(item.id.name) || !lacks_fields_of(live, item.object())) return Comparison::kUncontested;
+  if (item.is_bundled || !lacks_fields_of(live, item.object())) return Comparison::kUncontested;
   // Otherwise an object that uses a missing field is refused, which reports itself.
   return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
 }
@@ -373,20 +372,38 @@ Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item,
 // Nothing if the CRD may be written. Objects would lose the fields that it loses.
 std::optional<Comparison> Account::spare_crd(const Release::Item& item, const Json& live) const {
   const Json crd = item.object();
+  const bool is_changed = owns(live) && (rolls_back_ || previous_(item.id) != crd);
+  // A change in the Source may remove fields. A chart's crds/ is no such request, because Helm never updates it.
+  if (is_changed && !rolls_back_ && !item.is_bundled) return std::nullopt;
   // The API server refuses to drop a stored version, which the rollback then reports.
-  if (!lacks_fields_of(crd, live) || (rolls_back_ && lacks_stored_version_of(crd, live))) return std::nullopt;
-  const bool is_bundled = bundled_crds_.contains(item.id.name), is_own = owns(live);
-  if (!lacks_fields_of(live, crd)) {  // It would only remove fields, which a change in the Source may ask for.
-    if (is_own && !is_bundled && !rolls_back_ && previous_(item.id) != crd) return std::nullopt;
-    return Comparison{.live = live, .contest = is_bundled ? Comparison::kUncontested : Comparison::kSpared};
+  if (rolls_back_ && lacks_stored_version_of(crd, live)) return std::nullopt;
+  if (lacks_fields_of(crd, live)) {
+    const bool only_removes = !lacks_fields_of(live, crd);
+    if (only_removes)
+      return Comparison{.live = live, .contest = item.is_bundled ? Comparison::kUncontested : Comparison::kSpared};
+    if (item.is_bundled && !is_changed) return Comparison{.live = live, .contest = Comparison::kSpared};
   }
-  // Each has fields that the other lacks. A hub's package does not say which of its manifests come from crds/.
-  const bool may_be_bundled = rules_of(application_).name == "Skerry" && !ignores_unknown_fields_ &&
-                              annotation_in(live, kApplicationMark).empty();
-  const bool is_spared =
-      is_own ? is_bundled && !rolls_back_ && previous_(item.id) == crd : is_bundled || may_be_bundled;
-  if (!is_spared) return std::nullopt;
-  return Comparison{.live = live, .contest = Comparison::kSpared};
+  if (has_values_that_are_lost(crd, live)) return Comparison{.live = live, .contest = Comparison::kSpared};
+  return std::nullopt;
+}
+
+// Also true if the objects cannot be read. Those that are about to be applied again do not count.
+bool Account::has_values_that_are_lost(const Json& crd, const Json& live) const {
+  for (const Json& version : json::list_of(json::find(live, "spec"), "versions")) {
+    const std::string name = json::str(version, "name");
+    const Json &schema = schema_of_version(crd, name), &live_schema = schema_of_version(live, name);
+    if (!json::boolean(version, "served") || schema.is_null() || schema == live_schema) continue;
+    const Result<api::List> objects =
+        context_.client.list({json::str(live, {"spec", "group"}), name, json::str(live, {"spec", "names", "plural"})});
+    if (!objects && objects.error().is(Reason::kNotFound)) continue;  // The CRD is not established.
+    if (!objects) return true;
+    for (const api::ObjectPtr& stored : objects->items) {
+      Json object = stored->json();
+      const bool is_applied_again = rolls_back_ ? !annotation_in(object, kApplicationMark).empty() : owns(object);
+      if (!is_applied_again && loses_value(std::move(object), schema, live_schema)) return true;
+    }
+  }
+  return false;
 }
 
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {

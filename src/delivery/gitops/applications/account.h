@@ -100,6 +100,7 @@ class Account {
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
   std::optional<Comparison> spare_crd(const Release::Item& item, const Json& live) const;
+  bool has_values_that_are_lost(const Json& crd, const Json& live) const;
   Json ignore_rules_for(const Release::Item& item) const;
   // `must_be_active`: a ScaledObject that is refused does not count.
   bool is_autoscaled(const ObjectId& id, bool must_be_active = false);
@@ -117,8 +118,7 @@ class Account {
   client::Client* client_ = nullptr;
   bool rolls_back_ = false;
   Json rewritten_;
-  std::set<std::string> autoscaled_;    // ObjectId::text() of the targets of the release's autoscalers
-  std::set<std::string> bundled_crds_;  // bundled_crds_of() the release
+  std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;
   std::set<std::string> ignored_fields_;
 };

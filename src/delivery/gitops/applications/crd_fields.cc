@@ -6,25 +6,47 @@
 namespace skerry::gitops {
 namespace {
 
+constexpr std::array<std::string_view, 3> kCommonFields{"apiVersion", "kind", "metadata"};
+
+bool keeps_unknown_fields(const Json& schema) {
+  return json::boolean(schema, "x-kubernetes-preserve-unknown-fields") || json::boolean(schema, "additionalProperties");
+}
+
+// Not an object if the schema does not describe it.
+const Json& schema_of_field(const Json& schema, const std::string& name) {
+  const Json& named = json::find(schema, {"properties", name});
+  return named.is_null() ? json::find(schema, "additionalProperties") : named;
+}
+
 bool drops_fields_of(const Json& schema, const Json& other) {
   if (!other.is_object()) return false;
-  const bool keeps_unknown = json::boolean(schema, "x-kubernetes-preserve-unknown-fields");
-  const Json& any_key = json::find(schema, "additionalProperties");
   for (const auto& [name, field] : json::object_or_empty(json::find(other, "properties")).items()) {
-    const Json& own = json::find(schema, {"properties", name});
-    if (own.is_null() ? !keeps_unknown && any_key.is_null() : drops_fields_of(own, field)) return true;
+    const Json& own = schema_of_field(schema, name);
+    if (own.is_object() ? drops_fields_of(own, field) : !keeps_unknown_fields(schema)) return true;
   }
   return std::ranges::any_of(std::array{"items", "additionalProperties"}, [&](const char* part) {
     return schema.contains(part) && drops_fields_of(schema[part], json::find(other, part));
   });
 }
 
-// Null if there is none.
+bool drops_part_of(const Json& value, const Json& schema, const Json& live_schema) {
+  if (value.is_array())
+    return schema.contains("items") && std::ranges::any_of(value, [&](const Json& entry) {
+             return drops_part_of(entry, schema["items"], json::find(live_schema, "items"));
+           });
+  const bool is_embedded = json::boolean(schema, "x-kubernetes-embedded-resource");
+  for (const auto& [name, inner] : json::object_or_empty(value).items()) {
+    if (is_embedded && std::ranges::contains(kCommonFields, name)) continue;
+    const Json &field = schema_of_field(schema, name), &live_field = schema_of_field(live_schema, name);
+    if (field.is_object() ? drops_part_of(inner, field, live_field)
+                          : !keeps_unknown_fields(schema) && inner != json::find(live_field, "default"))
+      return true;
+  }
+  return false;
+}
+
 const Json& version_named(const Json& crd, const std::string& name) {
-  static const Json kNone;
-  for (const Json& version : json::list_of(json::find(crd, "spec"), "versions"))
-    if (json::str(version, "name") == name) return version;
-  return kNone;
+  return json::entry_with(json::find(crd, {"spec", "versions"}), "name", name);
 }
 
 }  // namespace
@@ -32,10 +54,8 @@ const Json& version_named(const Json& crd, const std::string& name) {
 bool lacks_fields_of(const Json& crd, const Json& other) {
   return std::ranges::any_of(json::list_of(json::find(other, "spec"), "versions"), [&](const Json& version) {
     const std::string name = json::str(version, "name");
-    const Json& own = version_named(crd, name);
-    return json::boolean(version, "served") &&
-           (own.is_null() || drops_fields_of(json::find(own, {"schema", "openAPIV3Schema"}),
-                                             json::find(version, {"schema", "openAPIV3Schema"})));
+    const Json& own = schema_of_version(crd, name);
+    return json::boolean(version, "served") && (own.is_null() || drops_fields_of(own, schema_of_version(other, name)));
   });
 }
 
@@ -44,17 +64,14 @@ bool lacks_stored_version_of(const Json& crd, const Json& live) {
                              [&](const std::string& name) { return version_named(crd, name).is_null(); });
 }
 
-std::set<std::string> bundled_crds_of(const Release& release) {
-  std::set<std::string> names;
-  if (release.helm.name.empty()) return names;
-  for (const Release::Item& item : release.items)
-    if (item.id.is("apiextensions.k8s.io", "CustomResourceDefinition")) names.insert(item.id.name);
-  if (names.empty()) return names;
-  const Json described = json::parse_json(release.helm.description).value_or(Json());
-  std::erase_if(names, [&](const std::string& name) {
-    return json::find(described, "sources").contains("CustomResourceDefinition/" + name);
-  });
-  return names;
+const Json& schema_of_version(const Json& crd, const std::string& version) {
+  return json::find(version_named(crd, version), {"schema", "openAPIV3Schema"});
+}
+
+bool loses_value(Json object, const Json& schema, const Json& live_schema) {
+  for (const std::string_view name : kCommonFields) object.erase(name);
+  object.erase("status");
+  return drops_part_of(object, schema, live_schema);
 }
 
 }  // namespace skerry::gitops

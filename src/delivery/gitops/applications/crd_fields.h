@@ -1,20 +1,20 @@
 // Compares two definitions of a CRD. The API server drops the fields of an object that its CRD lacks. Pure.
 #pragma once
 
-#include <set>
 #include <string>
 
-#include "delivery/gitops/applications/release.h"
 #include "lib/json/json.h"
 
 namespace skerry::gitops {
 
-// Whether `crd` lacks a served version of `other`, or a field of one.
+// Whether `crd` lacks a served version of `other`, or a named field of one.
 bool lacks_fields_of(const Json& crd, const Json& other);
 // Whether it lacks a version in which objects of the existing CRD `live` are stored.
 bool lacks_stored_version_of(const Json& crd, const Json& live);
 
-// The names of the CRDs that come from a chart's crds/ directory.
-std::set<std::string> bundled_crds_of(const Release& release);
+// Null if the CRD has no such version.
+const Json& schema_of_version(const Json& crd, const std::string& version);
+// Whether an object of `live_schema` has a value that `schema` drops. Its status and default values do not count.
+bool loses_value(Json object, const Json& schema, const Json& live_schema);
 
 }  // namespace skerry::gitops

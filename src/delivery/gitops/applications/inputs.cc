@@ -169,7 +169,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
                  "an Application may have at most " + std::to_string(kMostObjectsOfRelease) + " objects");
   if (const Json& project = json::find(recipe.argo_cd, "project"); !project.is_null())
     TRY(enforce_project(project, rendered->objects, catalog));
-  Release release = TRY(Release::of(std::move(rendered->objects)));
+  Release release = TRY(Release::of(std::move(rendered->objects), rendered->definitions));
   if (!rendered->repeatable && std::ranges::any_of(release.items, runs_to_completion, &Release::Item::id)) {
     cluster.seed += " of names";
     cluster.describes_release = false;

@@ -161,12 +161,13 @@ Json Release::Item::object() const {
   return parsed ? std::move(*parsed) : Json::object();
 }
 
-Result<Release> Release::of(std::vector<Json> objects) {
+Result<Release> Release::of(std::vector<Json> objects, size_t bundled) {
   std::multimap<std::tuple<int64_t, size_t, std::string>, Item> ordered;
   for (Json& object : objects) {
     TRY(tidy_manifest(object));
     Item item{ObjectId::of(object), 0, hook_moments(object), json::dump(object)};
     item.wave = TRY(wave_of_object(object, !item.hooks.empty()));
+    item.is_bundled = ordered.size() < bundled;
     auto place = std::tuple(item.wave, rank_of_kind(item.id.kind), item.id.name);
     ordered.emplace(std::move(place), std::move(item));
     object = nullptr;
@@ -214,6 +215,7 @@ std::string Release::encode() const {
     entry["wave"] = item.wave;
     entry["hooks"] = item.hooks;
     if (item.has_random_name) entry["hasRandomName"] = true;
+    if (item.is_bundled) entry["isBundled"] = true;
     out.append("\n").append(json::dump(entry)).append("\n").append(item.text);
   }
   return out;
@@ -235,7 +237,7 @@ Result<Release> Release::decode(std::string_view text) {
     const Json entry = TRY(json::parse_json(lines[i]));
     release.items.push_back({ObjectId::from_entry(entry), json::integer(entry, "wave"),
                              json::strings(json::find(entry, "hooks")), std::string(lines[i + 1]),
-                             json::boolean(entry, "hasRandomName")});
+                             json::boolean(entry, "hasRandomName"), json::boolean(entry, "isBundled")});
   }
   return release;
 }

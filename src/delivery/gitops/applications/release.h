@@ -20,6 +20,7 @@ struct Release {
     std::string text{};                // the object; parsed only when it is needed
     // Of a Job or the like. Helm would give it another name in each upgrade, so each upgrade replaces it.
     bool has_random_name = false;
+    bool is_bundled = false;  // It comes from a chart's crds/.
 
     Json object() const;
   };
@@ -41,8 +42,8 @@ struct Release {
   std::vector<std::string> missing_apis{};  // that a chart looked for in .Capabilities
   std::string doubt{};                      // render::Rendered::doubt
 
-  // Invalid where a wave is no number.
-  static Result<Release> of(std::vector<Json> objects);
+  // Invalid where a wave is no number. The first `bundled` objects come from a chart's crds/.
+  static Result<Release> of(std::vector<Json> objects, size_t bundled = 0);
   // Drops the hooks and waves that the tool does not know. The order of the items stays, because the id depends on it.
   void interpret(const ToolRules& rules);
   bool has_chart_files() const;

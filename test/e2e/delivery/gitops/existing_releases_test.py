@@ -31,6 +31,11 @@ def fields_of(plural):
     return sorted(s.get(CRDS + plural + ".example.com")["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"])
 
 
+def add_object(plural, **spec):
+    body = resource("example.com/v1", plural.title()[:-1], "one", spec=spec)
+    s.until(f"a user adds one of the {plural}", lambda: s.admin("POST", f"/apis/example.com/v1/namespaces/default/{plural}", body)[0] == 201)
+
+
 def record(name, version, status, kind="secrets"):
     labels = {"owner": "helm", "name": name, "version": str(version), "status": status}
     s.must("POST", CORE + kind, {"metadata": {"name": f"sh.helm.release.v1.{name}.v{version}", "labels": labels}})
@@ -77,6 +82,7 @@ check(s.value("failing") == "true", "and rendered as an upgrade even without tha
 print("CRDs")
 s.must("POST", CRDS, crd("tills", LARGE))
 s.must("POST", CRDS, crd("scales", SMALL))
+add_object("tills", size="large")
 install("older")
 check(fields_of("tills") == LARGE, "a chart's older CRD does not replace that of somebody else")
 check(fields_of("scales") == LARGE, "a newer one does")
@@ -89,6 +95,18 @@ s.until("the newer definition is applied once the other is removed", lambda: fie
 
 s.becomes("the chart is downgraded", "Synced", s.push({"older/crds/b.yaml": documents(crd("scales", SMALL))}), "older")
 check(fields_of("scales") == LARGE, "and its own CRD keeps its fields")
+add_object("scales", size="large")
+s.becomes("a version with another field", "SharedObject", s.push({"older/crds/b.yaml": documents(crd("scales", OTHER))}), "older")
+check(fields_of("scales") == LARGE, "does not drop the one that an object uses")
+sh(*s.command("apply", "--server-side", "--force-conflicts", "-f", "-"), input=json.dumps(crd("scales", OTHER)))
+s.becomes("until it is applied with kubectl", "Synced", name="older")
+s.becomes("a version that drops no value", "Synced", s.push({"older/crds/b.yaml": documents(crd("scales", ["name", "shape", "size"]))}), "older")
+check(fields_of("scales") == ["name", "shape", "size"], "is applied")
+free = crd("racks", LARGE)
+free["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["x-kubernetes-preserve-unknown-fields"] = True
+s.must("POST", CRDS, free)
+add_object("racks", height="2")
+s.becomes("a free-form value is kept too", "SharedObject", s.push({"older/crds/b.yaml": documents(crd("racks", LARGE))}), "older")
 install("undone", rollback=True)
 failing = job("check", "Failed", {"helm.sh/hook": "post-upgrade"})
 s.becomes("an upgrade with a larger CRD fails", "RolledBack", s.push({"undone/a.yaml": documents(crd("carts", LARGE), failing)}), "undone")

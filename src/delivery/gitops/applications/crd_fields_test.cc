@@ -1,0 +1,39 @@
+#include "delivery/gitops/applications/crd_fields.h"
+
+#include <doctest/doctest.h>
+
+#include "lib/json/yaml.h"
+
+namespace skerry::gitops {
+namespace {
+
+TEST_CASE("crd fields: only a value that somebody has set counts as lost") {
+  const auto of_spec = [](const std::string& spec) {
+    return json::parse_yaml("{properties: {spec: " + spec + "}}").value();
+  };
+  const Json live = of_spec("{properties: {mode: {default: fast}}, x-kubernetes-preserve-unknown-fields: true}");
+  const struct {
+    std::string schema, spec;
+    bool loses;
+  } cases[] = {
+      {"{}", "{mode: fast}", false},
+      {"{}", "{mode: slow}", true},
+      {"{}", "{free: 1}", true},
+      {"{x-kubernetes-preserve-unknown-fields: true}", "{free: {a: 1}}", false},
+      {"{x-kubernetes-preserve-unknown-fields: true, properties: {free: {}}}", "{free: {a: 1}}", true},
+      {"{additionalProperties: {properties: {a: {}}}}", "{any: {a: 1}}", false},
+      {"{additionalProperties: {properties: {a: {}}}}", "{any: {b: 1}}", true},
+      {"{items: {properties: {a: {}}}}", "[{a: 1}, {b: 1}]", true},
+      {"{x-kubernetes-embedded-resource: true}", "{kind: Pod, metadata: {name: a}}", false},
+  };
+  for (const auto& one : cases) {
+    CAPTURE(one.schema);
+    CAPTURE(one.spec);
+    const Json object =
+        json::parse_yaml("{kind: A, metadata: {name: a}, status: {b: 1}, spec: " + one.spec + "}").value();
+    CHECK(loses_value(object, of_spec(one.schema), live) == one.loses);
+  }
+}
+
+}  // namespace
+}  // namespace skerry::gitops
