@@ -69,10 +69,8 @@ Status Bridge::pin_mac(const LinkInfo& link, const std::string& derived) {
 }
 
 Status Bridge::remove_addresses() {
-  for (const IpRange& range : ranges_) TRY(links_.remove_address(index_, range.first().plus(1), range.bits));
-  const std::vector<RouteEntry> routes = TRY(links_.routes());
-  for (const RouteEntry& route : routes)
-    if (route.index == index_ && std::ranges::count(ranges_, route.to) != 0) TRY(links_.remove_route(route));
+  for (const IpRange& range : ranges_)
+    TRY(links_.remove_address_and_route(index_, IpRange(range.first().plus(1), range.bits)));
   return {};
 }
 

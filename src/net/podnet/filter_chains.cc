@@ -23,6 +23,8 @@ class DropSearch {
   bool leads_to_drop(const FilterRule& rule) {
     if (unconditional_ && rule.has_match) return false;
     if (rule.drops) return true;
+    // Every ordinary packet returns from this chain, which comes before the administrator's rules.
+    if (unconditional_ && rule.jump == "ufw-not-local") return false;
     if (rule.jump.empty() || !visited_.insert(rule.jump).second) return false;
     for (const FilterChain& chain : all_)
       if (chain.name == rule.jump && chain.table == start_.table && chain.family == start_.family &&

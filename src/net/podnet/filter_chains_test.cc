@@ -27,6 +27,7 @@ TEST_CASE("filter chains: the accept rule goes after specific rules and before w
        {true, {}, true, 2}},
       {open + "-N own\n-A FORWARD -j own\n-A own -j own\n-A own -j DROP\n", {true, {}, true, 1}},
       {closed + "-A FORWARD -j ufw-before-forward\n-A FORWARD -j ufw-after-forward\n", {true, {}, true, 2}},
+      {closed + "-N ufw-not-local\n-A ufw-not-local -j DROP\n-A FORWARD -j ufw-not-local\n" + one, {true, {}, true, 0}},
   };
   for (const auto& c : cases) {
     CAPTURE(c.listing);

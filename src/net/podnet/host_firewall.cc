@@ -161,8 +161,8 @@ Status HostFirewall::apply(const Admission& admission, const FilterChains& chain
   const auto own_chains = static_cast<size_t>(std::ranges::count(present, name, &BaseChain::table));
   if (is_needed) {
     Table table = admission_rules(admission);
-    const bool is_intact = !table_damaged_.exchange(false) && written_ && own_chains > 0;
-    TRY(update_table(*netlink_, table, is_intact ? &*written_ : nullptr));
+    if (table_damaged_.exchange(false) || own_chains == 0) written_.reset();
+    TRY(update_table(*netlink_, table, written_ ? &*written_ : nullptr));
     written_ = std::move(table);
   } else if (own_chains > 0) {
     written_.reset();

@@ -252,6 +252,13 @@ Status Links::add_address(int index, const IpAddress& address, int bits) {
   return done;
 }
 
+Status Links::remove_address_and_route(int index, const IpRange& address) {
+  TRY(remove_address(index, address.address, address.bits));
+  for (const RouteEntry& route : TRY(routes()))
+    if (route.index == index && route.to == IpRange(address.first(), address.bits)) TRY(remove_route(route));
+  return {};
+}
+
 Status Links::remove_address(int index, const IpAddress& address, int bits) {
   Message m(RTM_DELADDR, 0);
   ifaddrmsg head{};

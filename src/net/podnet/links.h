@@ -78,8 +78,10 @@ class Links {
   // There already is fine. One of IPv6 can be used at once: nobody is asked whether he has it too.
   Status add_address(int index, const IpAddress& ip, int bits);
   Status remove_address(int index, const IpAddress& ip, int bits);  // absent is fine
-  Result<std::vector<LinkAddress>> own_addresses();                 // never the peer of a point-to-point link
-  Result<std::vector<std::pair<int, IpRange>>> addresses();         // of all links, by index
+  // Also removes the link's route to the network of that address, which the kernel leaves if it did not add it.
+  Status remove_address_and_route(int index, const IpRange& address);
+  Result<std::vector<LinkAddress>> own_addresses();          // never the peer of a point-to-point link
+  Result<std::vector<std::pair<int, IpRange>>> addresses();  // of all links, by index
   // Without a gateway: scope link. `onlink` where the gateway is not in a network of the link. Replaces.
   Status replace_route(const RouteEntry& route, bool onlink = false);
   Status remove_route(const RouteEntry& route);

@@ -95,9 +95,7 @@ Status remove_former_addresses(Links& links, int link, const TunnelRanges& range
     const IpRange* pods = of_family(ranges.own, own.address);
     const bool is_current = covers(pods, own) && (own.bits == pods->bits || own.bits == own.address.bits());
     if (index != link || is_current || !covers(of_family(ranges.cluster, own.address), own)) continue;
-    TRY(links.remove_address(link, own.address, own.bits));
-    for (const RouteEntry& route : TRY(links.routes()))
-      if (route.index == link && route.to == IpRange(own.first(), own.bits)) TRY(links.remove_route(route));
+    TRY(links.remove_address_and_route(link, own));
   }
   return {};
 }
