@@ -91,6 +91,7 @@ void Forwarder::probe(const Upstream& server, const Query& query, const IpAddres
   it->second.query = query;
   it->second.client = client;
   it->second.servers = {server};
+  it->second.is_probe = true;
   send(it);
 }
 
@@ -165,6 +166,7 @@ void Forwarder::take(Ref it, std::string_view packet) {
     return;  // the real one may still come
   }
   silent_.erase(inquiry.servers[0]);
+  if (inquiry.is_probe) return finish(it, {});
   if (response->rcode == kFormErr && inquiry.query.edns_payload && !inquiry.query.dnssec_ok) {
     inquiry.query.edns_payload.reset();  // it is older than that
     return send(it);

@@ -66,6 +66,7 @@ class Forwarder {
     std::optional<MonoTime> stale_at;  // when to give what the cache has
     Rcode failure = kServFail;
     bool deny_on_failure = false;
+    bool is_probe = false;  // It only asks whether a silent server answers again.
     // Of the server that is being asked:
     os::Fd fd;
     bool tcp = false;
