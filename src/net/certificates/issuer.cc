@@ -88,11 +88,15 @@ class Issuer final : public client::AddOn, client::Reconciler {
 
   Result<client::Outcome> reconcile(const client::Key& key) override {
     if (key == kLookKey) {
+      if (const MonoTime now = context_.clock.mono(); now >= repeat_refusals_at_) {
+        wishes_.forget_refusals();
+        repeat_refusals_at_ = now + kRepeatWarningAfter;
+      }
       for (const std::string& secret : TRY(wishes_.look())) {
         told_.lock()->erase(secret);
         controller_.enqueue(secret);
       }
-      return client::Outcome{};
+      return wishes_.has_refusals() ? after(kLongestRest) : client::Outcome{};
     }
     const auto wish = wishes_.find(key);
     if (!wish) return client::Outcome{};
@@ -200,6 +204,7 @@ class Issuer final : public client::AddOn, client::Reconciler {
   Board board_;
   std::map<std::string, Directory> directories_;                           // by issuer; fixed
   Guarded<std::map<std::string, std::pair<std::string, MonoTime>>> told_;  // by Secret: what, and when
+  MonoTime repeat_refusals_at_{};                                          // for kLookKey only
   Guarded<std::set<std::string>> ordering_;                                // namespaces
   Mutex founding_;
 

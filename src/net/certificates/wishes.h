@@ -26,6 +26,9 @@ class Wishes {
 
   // Tells of what is refused. Returns the keys of the Secrets for which something else is wished than before.
   Result<std::vector<std::string>> look();
+  // These two from the thread that calls look(), which reports forgotten refusals again.
+  bool has_refusals() const { return !refusals_.empty(); }
+  void forget_refusals() { refusals_.clear(); }
   std::optional<Wish> find(const std::string& secret) const;
 
  private:
