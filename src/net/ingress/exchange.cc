@@ -274,8 +274,8 @@ void Exchange::on_head(Answer& answer) {
   if (const Pod* pod = call_ ? call_->pod() : nullptr; route_ && pod && policy().keeps_sessions())
     session_.renew(policy(), pod->token, unix_seconds_now(), answer.headers);
   for (const std::string& cookie : auth_cookies_) answer.headers.add("Set-Cookie", cookie);
-  without_body_ =
-      answer.own && answer.status >= 400 && request.headers.get("Content-Type").starts_with("application/grpc");
+  without_body_ = answer.own && answer.status >= 400 && request.method == "POST" &&
+                  request.headers.get("Content-Type").starts_with("application/grpc");
   if (without_body_) say_in_grpc(answer);
   client_.on_head(answer);
 }

@@ -27,11 +27,10 @@ class Http1ClientWire final : public Wire, public Receiver {
     }
     if (current_.becomes_relay) return become_relay(input), size;
     if (current_.over) {
-      if (current_.unframed_body_open && is_exact_) {
+      if (current_.unframed_body_open) {
         close_when_written();
         return size;
       }
-      if (current_.unframed_body_open) return reset_connection(), size;
       exchange_.reset();
       visit_.reset();
       if (!current_.info.keep_alive) return leave(), size;
@@ -45,16 +44,13 @@ class Http1ClientWire final : public Wire, public Receiver {
     return size - input.size();
   }
 
-  // To an HTTP/1.0 client, an orderly close would mark the end of a body that was cut short.
-  void reset_connection() {
-    reset_on_close(transport_.fd());
-    close();
-  }
-
   // The mesh passes on half-closes and resets exactly, which only a relay does.
   void become_relay(std::string_view input) {
     const auto [own_side, pod_side] = make_upgraded_relay(wires_, visitor_.name, exchange_->backend());
-    if (!exchange_->hand_over(*pod_side)) return reset_connection();
+    if (!exchange_->hand_over(*pod_side)) {
+      reset_on_close(transport_.fd());
+      return close();
+    }
     exchange_.reset();
     visit_.reset();
     set_slow_keepalive(transport_.fd());
@@ -108,7 +104,7 @@ class Http1ClientWire final : public Wire, public Receiver {
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
     current_.unframed_body_open = open_ended && !upgraded && !current_.in_chunks;
     current_.becomes_relay = upgraded && visitor_.mesh.address;
-    if (visitor_.mesh.address && current_.unframed_body_open) {
+    if (current_.unframed_body_open) {  // An orderly close would mark the end of a body that was cut short.
       is_exact_ = true;
       reset_on_close(transport_.fd());
     }

@@ -104,6 +104,9 @@ class Arrival final : public BareWire, public http::HandshakeQueue::Entry {
     } else if (const Host* host = table_->host(name)) {
       if (host->passthrough) return relay(*host->passthrough);
       show(host->certificate.value_or(""));
+      if (const auto wider = table_->hosts.find(wildcard_over(name));
+          terms.certificates.empty() && wider != table_->hosts.end())
+        show(wider->second.certificate.value_or(""));
       terms.clients = host->clients;
     }
     if (terms.clients) terms.authorities = setup.trusted.at(terms.clients->authorities);

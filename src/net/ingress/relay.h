@@ -1,4 +1,5 @@
-// Relays: a client's connection and one to a pod, between which bytes pass as they are. The loop's thread only.
+// Relays: a client's connection and one to a pod, between which bytes pass as they are. A reset on one side is a reset
+// on the other. The loop's thread only.
 #pragma once
 
 #include <array>
@@ -15,8 +16,8 @@ BackendPtr next_backend(const Switchboard& board, const Stream& stream, const Ip
 // The client's side, without a transport as yet. Null: the client is refused.
 std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const Visitor& visitor, const Ends& ends);
 
-// For a connection of the mesh: it never times out, and a reset on one side is a reset on the other. If the visitor has
-// come through a tunnel, the relay answers its request (mesh_link.h).
+// For a connection of the mesh: it never times out. If the visitor has come through a tunnel, the relay answers its
+// request (mesh_link.h).
 std::shared_ptr<Wire> make_mesh_relay(Switchboard& board, http::Transport transport, BackendPtr backend,
                                       const Visitor& visitor, std::string pod_token = "");
 

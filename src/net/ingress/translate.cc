@@ -19,14 +19,15 @@ constexpr size_t kMostRoutesOfHost = 1000, kMostPatternStepsOfHost = 4000;
 std::string namespace_of(const Json& ingress) { return json::str(ingress, {"metadata", "namespace"}); }
 const Json& rules_of(const Json& ingress) { return json::list_of(json::find(ingress, "spec"), "rules"); }
 
+// An entry that names the host comes first, then one with a wildcard, and then one without hosts.
 std::optional<std::string> certificate_for(const Json& ingress, const std::string& host) {
-  for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) {
-    const auto names = json::strings(json::find(tls, "hosts"));
-    const std::string secret = json::str(tls, "secretName");
-    if (host.empty() || names.empty() || std::ranges::count(names, host) ||
-        std::ranges::count(names, wildcard_over(host)))
+  for (const std::string& wanted : {host, wildcard_over(host), std::string()})
+    for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) {
+      const auto names = json::strings(json::find(tls, "hosts"));
+      if (!host.empty() && !(wanted.empty() ? names.empty() : std::ranges::contains(names, wanted))) continue;
+      const std::string secret = json::str(tls, "secretName");
       return secret.empty() ? "" : api::make_key(namespace_of(ingress), secret);
-  }
+    }
   return std::nullopt;
 }
 

@@ -58,6 +58,9 @@ for version in "1.0", "1.1":
     check([arrives_whole(version, answer) for answer in (CHUNKED + "0||", SIZED + "more", CHUNKED, SIZED)] == [True, True, False, False],
           "an HTTP/%s client notices that the pod's body was cut short" % version)
 
+check([ask("nobody", headers={"Content-Type": "application/grpc"}, body=body).status for body in (None, b"")] == [404, 200],
+      "only a POST gets the proxy's own error in gRPC's form, with status 200")
+
 web.seen.clear()
 for status, text in [
         (400, POST + "Content-Length: 5|Transfer-Encoding: chunked||0||"), (400, POST + "Content-Length: 0|Content-Length: 5||"),
