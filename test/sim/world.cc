@@ -179,7 +179,7 @@ struct World::NodeComponents {
     void start_services(network::PodNetwork&) override {}
     Result<bool> admit_pod(const Json&, const std::vector<std::string>&) override { return true; }
     void restart_for_new_pod_cidr() override {}
-    std::string policy_fault() const override { return {}; }
+    std::vector<std::string> rule_faults() const override { return {}; }
     void release_pod(const std::string&) override {}
 
     Machine& machine;

@@ -63,8 +63,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       has_lost_policies_ = state_ == kEnforced && view_.count_policies() < noted_count_;
       if (has_lost_policies_)
         LOG_ERROR("policy", "the node mirror has lost network policies: pods wait for the server");
-      complete_ &=
-          view_.has_charter(kCharterOn) && !has_lost_policies_;  // Without it, the mirror has thrown them away.
+      // Without the charter, the mirror has thrown the policies away.
+      complete_ &= view_.has_charter(kCharterOn) && !has_lost_policies_;
     }
     controller_.start();
   }
@@ -143,16 +143,19 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     if (!*inward) return !active_;
     const Inward& known = **inward;
     const bool is_node = std::ranges::count(known.node, client) > 0;
+    const auto egress = known.filters[kOut].find(client);
+    if (egress != known.filters[kOut].end() && client != server && !egress->second->allows(server, kTcp + port))
+      return false;
     if (known.authorizing_elsewhere.contains(server)) return is_node;
-    const auto filter = known.filters.find(server);
-    return filter == known.filters.end() || client == server || (is_node && !known.mesh_pods.contains(server)) ||
+    const auto filter = known.filters[kIn].find(server);
+    return filter == known.filters[kIn].end() || client == server || (is_node && !known.mesh_pods.contains(server)) ||
            filter->second->allows(client, kTcp + port);
   }
 
  private:
   struct Inward {
     std::vector<IpAddress> node;
-    std::map<IpAddress, std::shared_ptr<const Filter>> filters;
+    std::array<std::map<IpAddress, std::shared_ptr<const Filter>>, 2> filters;  // by Direction
     std::set<IpAddress> mesh_pods{};              // of this node; they judge their own node too
     std::set<IpAddress> authorizing_elsewhere{};  // they would take any client for the ingress
   };
@@ -279,7 +282,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       const std::string& uid = uids[entry.pod];
       if (entry.filters[kIn] || entry.filters[kOut]) isolated_.insert(uid);
       for (const IpAddress& address : entry.pod->addresses)
-        if (entry.filters[kIn]) inward.filters[address] = entry.filters[kIn];
+        for (const Direction direction : {kIn, kOut})
+          if (entry.filters[direction]) inward.filters[direction][address] = entry.filters[direction];
       if (entry.too_much) too_much_.insert(uid);
       if (entry.too_much && !told.contains(uid)) tell_too_much(*entry.pod, uid);
     }

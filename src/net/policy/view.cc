@@ -45,7 +45,10 @@ View::View(client::NodeSources& sources, std::string node, std::vector<IpRange> 
 }
 
 // The mirror has a policy a moment before the handler counts it.
-bool View::has_policies() const { return policy_count_ > 0 || count_policies() > 0; }
+bool View::has_policies() const {
+  return policy_count_ > 0 || has_mesh() ||
+         std::ranges::any_of(kTiers, [this](Tier tier) { return !sources_.source(gvr_of(tier)).all().empty(); });
+}
 
 int64_t View::count_policies() const {
   const std::set<std::string> namespaces = *mesh_.lock();

@@ -78,6 +78,12 @@ client::Outcome Balancing::set(const client::Key& key, const Json& service, cons
   return {look_again ? kHostPortsAgain : seconds(0)};
 }
 
+void Balancing::set_proxy_health(bool is_healthy) {
+  constexpr seconds kToleratedFor{10};
+  unhealthy_from_ =
+      is_healthy ? MonoTime::max() : std::min(unhealthy_from_.load(), std::chrono::steady_clock::now() + kToleratedFor);
+}
+
 std::string Balancing::serve_health(const client::Key& key, const Json& service, const std::vector<Json>& slices) {
   const auto port = static_cast<uint16_t>(json::integer(service, {"spec", "healthCheckNodePort"}));
   if (const auto old = health_ports_.find(key); old != health_ports_.end() && old->second->port() != port) {
@@ -94,7 +100,7 @@ std::string Balancing::serve_health(const client::Key& key, const Json& service,
     if (Status started = loop->start(); !started) return started.error().message;
     loop_ = std::move(loop);
   }
-  auto opened = HealthPort::open(*loop_, key, port, ready);
+  auto opened = HealthPort::open(*loop_, key, port, ready, unhealthy_from_);
   if (!opened) return "Health checks are not answered: " + opened.error().message;
   health_ports_[key] = std::move(*opened);
   return "";

@@ -34,6 +34,8 @@ class Balancing {
                       std::vector<Frontend>& frontends, bool too_large);
   // Once the data planes lead what was set. A node that is not `willing` answers for no address.
   Status announce(bool willing, const client::ObjectSource& nodes, const api::ObjectPtr& ingress_charter);
+  // Health checks fail once the rules for Services have not been written for ten seconds.
+  void set_proxy_health(bool is_healthy);
   balancer::Silence silence() const { return *silence_.lock(); }
 
  private:
@@ -45,7 +47,8 @@ class Balancing {
   client::EventSink& events_;
   const balancer::NodeFitness& fitness_;
   const std::function<void()> silence_changed_;
-  std::map<client::Key, std::string> troubles_;  // that were told
+  std::map<client::Key, std::string> troubles_;            // that were told
+  std::atomic<MonoTime> unhealthy_from_{MonoTime::max()};  // For the loop's thread.
   std::unique_ptr<http::EventLoop> loop_;
   std::map<client::Key, std::shared_ptr<HealthPort>> health_ports_;
   std::map<client::Key, balancer::Announcer::Addresses> pool_addresses_;

@@ -20,6 +20,13 @@ namespace {
 constexpr uint32_t kEveryEdge = EPOLLIN | EPOLLOUT | EPOLLET;
 constexpr int kStepsInOneTurn = 16;
 constexpr seconds kBackendAnswersWithin{3};
+constexpr seconds kPoliciesKnowPodWithin{3}, kCheckPoliciesEvery{1};
+
+// While this is on, closing the socket sends a reset, also if the process dies. So a cut stream does not look complete.
+void set_reset_on_close(int socket, bool on) {
+  const linger at_once{on ? 1 : 0, 0};
+  setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+}
 
 // Accepted ones inherit the options. A peer that has vanished must not count as a connection for hours.
 os::Fd door_socket(int family) {
@@ -32,6 +39,7 @@ os::Fd door_socket(int family) {
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
   set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 15);
+  set_reset_on_close(fd.get(), true);
   return fd;
 }
 
@@ -42,7 +50,8 @@ Flow pass_bytes(int from, int to, char* scratch) {
     if (seen < 0) return errno == EAGAIN ? Flow::kWaits : Flow::kBroken;
     if (seen == 0) return shutdown(to, SHUT_WR), Flow::kEnded;
     const ssize_t sent = send(to, scratch, static_cast<size_t>(seen), MSG_NOSIGNAL);
-    if (sent < 0) return errno == EAGAIN ? Flow::kWaits : Flow::kEnded;  // its last words may still be read
+    if (sent < 0 && errno == EPIPE) return Flow::kEnded;  // It has ended its own stream, which may still be read.
+    if (sent < 0) return errno == EAGAIN ? Flow::kWaits : Flow::kBroken;
     recv(from, scratch, static_cast<size_t>(sent), MSG_TRUNC);
   }
   return Flow::kHasMore;
@@ -80,16 +89,25 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     if (backend_ && !connected_) look_at_backend();
     if (connected_) pass((events & EPOLLERR) != 0);
   }
-  void on_deadline() override { try_again(); }
+  void on_deadline() override {
+    if (!connected_) return try_again();
+    if (!is_allowed()) return end(true);
+    loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
+  }
   void on_stop() override { end(true); }
 
+  bool is_allowed() const { return !door_->p_.may_reach || door_->p_.may_reach(from_, chosen_); }
+
   void try_backend() {
-    const auto& backends = door_->frontend_.backends;
+    const auto& backends = door_->backends_;
     set_without_backend(backends.empty());
     if (backends.empty()) return loop_.set_deadline(*this, due_);
-    const Backend& chosen = backends[turn_++ % backends.size()];
-    if (door_->p_.may_reach && !door_->p_.may_reach(from_, chosen)) return end(true);
-    const os::SocketAddress address(chosen.ip, chosen.port);
+    chosen_ = backends[turn_++ % backends.size()];
+    if (!is_allowed()) {  // The client's policies may not know a pod yet that has just started.
+      refuse_from_ = std::min(refuse_from_, loop_.now() + kPoliciesKnowPodWithin);
+      return loop_.now() < refuse_from_ ? try_again() : end(true);
+    }
+    const os::SocketAddress address(chosen_.ip, chosen_.port);
     os::Fd fd = door_socket(address.family());
     if (!fd || (connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS)) return try_again();
     backend_ = std::move(fd);
@@ -103,11 +121,12 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     if (getsockopt(backend_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_state == TCP_CLOSE)
       return try_again();
     connected_ = info.tcpi_state != TCP_SYN_SENT;
-    if (connected_) loop_.set_deadline(*this, MonoTime::max());
+    if (connected_) loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
   }
 
   // A pod without a readiness probe is ready before it listens.
   void try_again() {
+    if (!client_) return;
     if (loop_.now() >= due_) return end(true);
     drop(backend_, false);
     door_->p_.timers.post_after(retry_.next(), [weak = weak_from_this()] {
@@ -141,8 +160,7 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
 
   void drop(os::Fd& fd, bool reset) {
     if (!fd) return;
-    const linger at_once{1, 0};
-    if (reset) setsockopt(fd.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    if (!reset) set_reset_on_close(fd.get(), false);
     loop_.remove(fd.get());
     fd.reset();
   }
@@ -152,9 +170,11 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   Visits& visits_;
   std::optional<FairShares::Share> room_;
   const MonoTime due_;
+  MonoTime refuse_from_ = MonoTime::max();
   size_t turn_;
   Backoff retry_{milliseconds(10), milliseconds(500)};
   const IpAddress from_;
+  Backend chosen_;
   os::Fd client_, backend_;
   bool connected_ = false;
   Flow up_ = Flow::kWaits, down_ = Flow::kWaits;
@@ -169,9 +189,10 @@ Result<std::shared_ptr<Door>> Door::open(const IpAddress& ip, Parts parts) {
   return std::shared_ptr<Door>(new Door(std::move(parts), std::move(fd), port));
 }
 
-void Door::set(Frontend frontend, milliseconds hold) {
-  p_.loop->post([this, self = shared_from_this(), frontend = std::move(frontend), hold] {
-    frontend_ = frontend;
+void Door::set(std::vector<Backend> backends, bool has_affinity, milliseconds hold) {
+  p_.loop->post([this, self = shared_from_this(), backends = std::move(backends), has_affinity, hold] {
+    backends_ = backends;
+    has_affinity_ = has_affinity;
     hold_ = hold;
     if (!std::exchange(accepts_, true)) p_.loop->add(socket_.get(), EPOLLIN | EPOLLET, self);
     for (const auto& visit : without_backend_) p_.loop->wake(visit);
@@ -199,7 +220,7 @@ void Door::on_ready(uint32_t) {
     os::Fd client(room ? accept4(socket_.get(), peer.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1);
     if (!client)
       return p_.loop->set_deadline(*this, room && errno == EAGAIN ? MonoTime::max() : p_.loop->now() + seconds(1));
-    const size_t turn = frontend_.affinity_s > 0 ? std::hash<IpAddress>()(peer.ip()) : turn_++;
+    const size_t turn = has_affinity_ ? std::hash<IpAddress>()(peer.ip()) : turn_++;
     std::make_shared<Visit>(shared_from_this(), std::move(client), peer.ip(), turn, std::move(*room))->begin();
   }
   p_.loop->wake(shared_from_this());

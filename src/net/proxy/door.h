@@ -37,7 +37,7 @@ class Door final : public http::EventSource, public std::enable_shared_from_this
 
   // All below: any thread.
   uint16_t port() const { return port_; }
-  void set(Frontend frontend, milliseconds hold);
+  void set(std::vector<Backend> backends, bool has_affinity, milliseconds hold);
   // Its connections go on.
   void close();
 
@@ -54,7 +54,8 @@ class Door final : public http::EventSource, public std::enable_shared_from_this
   // The loop's thread only.
   os::Fd socket_;
   bool accepts_ = false;
-  Frontend frontend_;
+  std::vector<Backend> backends_;
+  bool has_affinity_ = false;
   milliseconds hold_{0};
   size_t turn_ = 0;
   std::set<std::shared_ptr<Visit>> without_backend_;

@@ -33,7 +33,7 @@ class HealthPort::Asker final : public http::EventSource {
 };
 
 Result<std::shared_ptr<HealthPort>> HealthPort::open(http::EventLoop& loop, std::string service, uint16_t port,
-                                                     int endpoints) {
+                                                     int endpoints, const std::atomic<MonoTime>& unhealthy_from) {
   constexpr int kType = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, kYes = 1, kNo = 0;
   os::Fd fd(socket(AF_INET6, kType, 0));
   const os::SocketAddress address(IpAddress::from_bytes(std::string(fd ? 16 : 4, '\0')), port);
@@ -42,7 +42,7 @@ Result<std::shared_ptr<HealthPort>> HealthPort::open(http::EventLoop& loop, std:
   setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &kYes, sizeof kYes);
   if (!fd || bind(fd.get(), address.get(), address.size()) != 0 || listen(fd.get(), 64) != 0)
     return errno_error("listen on port " + std::to_string(port), errno);
-  std::shared_ptr<HealthPort> self(new HealthPort(loop, std::move(service), port, std::move(fd)));
+  std::shared_ptr<HealthPort> self(new HealthPort(loop, std::move(service), port, std::move(fd), unhealthy_from));
   self->set(endpoints);
   loop.post([self] { self->loop_.add(self->socket_.get(), EPOLLIN | EPOLLET, self); });
   return self;
@@ -55,11 +55,12 @@ void HealthPort::close() {
 // As kube-proxy's.
 std::string HealthPort::answer(bool with_body) const {
   const int endpoints = endpoints_;
+  const bool is_healthy = loop_.now() < unhealthy_from_.load();
   const auto [ns, name] = api::split_key(service_);
   const std::string count = std::to_string(endpoints);
   const std::string body = R"({"service":{"namespace":")" + ns + R"(","name":")" + name + R"("},"localEndpoints":)" +
-                           count + R"(,"serviceProxyHealthy":true})";
-  return std::string(endpoints > 0 ? "HTTP/1.1 200 OK" : "HTTP/1.1 503 Service Unavailable") +
+                           count + R"(,"serviceProxyHealthy":)" + (is_healthy ? "true}" : "false}");
+  return std::string(endpoints > 0 && is_healthy ? "HTTP/1.1 200 OK" : "HTTP/1.1 503 Service Unavailable") +
          "\r\nContent-Type: application/json\r\nX-Content-Type-Options: nosniff\r\nConnection: close"
          "\r\nX-Load-Balancing-Endpoint-Weight: " +
          count + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + (with_body ? body : "");

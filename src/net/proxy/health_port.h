@@ -13,9 +13,9 @@ namespace skerry::proxy {
 
 class HealthPort final : public http::EventSource, public std::enable_shared_from_this<HealthPort> {
  public:
-  // On all addresses of both families. `service`: "namespace/name". The loop outlives it.
+  // On all addresses of both families. `service`: "namespace/name". The loop and `unhealthy_from` outlive it.
   static Result<std::shared_ptr<HealthPort>> open(http::EventLoop& loop, std::string service, uint16_t port,
-                                                  int endpoints);
+                                                  int endpoints, const std::atomic<MonoTime>& unhealthy_from);
 
   // All below: any thread.
   uint16_t port() const { return port_; }
@@ -24,8 +24,13 @@ class HealthPort final : public http::EventSource, public std::enable_shared_fro
 
  private:
   class Asker;
-  HealthPort(http::EventLoop& loop, std::string service, uint16_t port, os::Fd socket)
-      : loop_(loop), service_(std::move(service)), port_(port), socket_(std::move(socket)) {}
+  HealthPort(http::EventLoop& loop, std::string service, uint16_t port, os::Fd socket,
+             const std::atomic<MonoTime>& unhealthy_from)
+      : loop_(loop),
+        service_(std::move(service)),
+        port_(port),
+        unhealthy_from_(unhealthy_from),
+        socket_(std::move(socket)) {}
   std::string answer(bool with_body) const;
   void on_ready(uint32_t) override;
   void on_wake() override { on_ready(0); }
@@ -35,6 +40,7 @@ class HealthPort final : public http::EventSource, public std::enable_shared_fro
   http::EventLoop& loop_;
   const std::string service_;
   const uint16_t port_;
+  const std::atomic<MonoTime>& unhealthy_from_;  // of the proxy
   std::atomic<int> endpoints_{0};
   // The loop's thread only.
   os::Fd socket_;

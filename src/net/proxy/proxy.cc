@@ -237,10 +237,17 @@ void Proxy::read_routed_services() {
   for (const std::string& service : changed) controller_.enqueue(service);
 }
 
+Status Proxy::note_write(Status written) {
+  if (options_.report_fault)
+    options_.report_fault(written ? "" : "the rules for Services cannot be written: " + written.error().message);
+  if (balancing_) balancing_->set_proxy_health(written.has_value());
+  return written;
+}
+
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
     // In this order, so that nftables has an address before eBPF drops an earlier run's entry for it.
-    const Status written = nftables_->commit();
+    const Status written = note_write(nftables_->commit());
     if (ebpf_) TRY(ebpf_->commit());
     TRY(written);
     // The first table has loaded conntrack's module.
@@ -257,7 +264,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     controller_.enqueue(kCommit);
   } else if (key == kMendTable) {
     LOG_INFO("proxy", "another program changed the rules for Services: restoring them");
-    TRY(nftables_->mend());
+    TRY(note_write(nftables_->mend()));
   } else if (key == kMendPrograms) {
     TRY(ebpf_->mend());
     return client::Outcome{kProgramsAgain};

@@ -40,6 +40,8 @@ struct ProxyOptions {
   std::vector<std::string> own_services;  // "kube-system/kube-dns": the fixed frontends answer for these
   MayReach may_reach{};                   // for the relay
   std::string state_dir{};                // where changed sysctls are recorded; empty: none is changed
+  // Gets the reason why the rules cannot be written, and an empty string when they can be again.
+  std::function<void(const std::string& fault)> report_fault{};
 };
 
 class Proxy final : public client::Reconciler {
@@ -74,6 +76,7 @@ class Proxy final : public client::Reconciler {
   Proxy(ProxyOptions options, client::ObjectSource& services, client::ObjectSource& slices, Executor& executor);
   void on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after);
   void look_at_node();
+  Status note_write(Status written);
   void read_routed_services();
   Result<client::Outcome> reconcile_service(const client::Key& key);
   bool finds_room(const client::Key& key, const std::vector<Frontend>& frontends);

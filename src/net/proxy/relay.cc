@@ -52,17 +52,19 @@ Result<std::vector<Frontend>> Relay::through_doors(const client::Key& key, Held&
     const IpAddress* own = of_family(options_.addresses, f.ip);
     const IpRange* pods = of_family(options_.pods, f.ip);
     if (f.protocol != IPPROTO_TCP || own == nullptr || pods == nullptr) continue;
-    // It is the node that connects: who writes endpoints must not reach through it what only the node does.
-    for (const Backend& b : f.backends)
-      if (!pods->contains(b.ip) || b.ip == *own)
-        return Error(Reason::kForbidden, b.ip.str() + " is not a pod's own address");
-    const Place place{f.kind, f.ip, f.port};
-    if (!held.entrances.contains(place)) held.entrances.emplace(place, TRY(open_entrance(key, held, *own)));
-    used.insert(place);
-    Door& door = *held.entrances.at(place).door;
-    door.set(f, hold);
-    f.backends = {{*own, door.port()}};
-    if (f.keep_source) f.inside = f.backends;
+    for (const bool is_inside : {false, true}) {
+      if (is_inside && !f.keep_source) break;
+      std::vector<Backend>& backends = is_inside ? f.inside : f.backends;
+      // It is the node that connects: who writes endpoints must not reach through it what only the node does.
+      for (const Backend& b : backends)
+        if (!pods->contains(b.ip) || b.ip == *own)
+          return Error(Reason::kForbidden, b.ip.str() + " is not a pod's own address");
+      const Place place{f.kind, f.ip, f.port, is_inside};
+      if (!held.entrances.contains(place)) held.entrances.emplace(place, TRY(open_entrance(key, held, *own)));
+      used.insert(place);
+      Door& door = *held.entrances.at(place).door;
+      door.set(std::exchange(backends, {{*own, door.port()}}), f.affinity_s > 0, hold);
+    }
     f.affinity_s = 0;
   }
   for (auto& [place, entrance] : held.entrances)

@@ -45,7 +45,7 @@ class Relay final : public client::Reconciler {
     std::shared_ptr<Door> door;
     FairShares::Share room;
   };
-  using Place = std::tuple<Frontend::Kind, IpAddress, uint16_t>;
+  using Place = std::tuple<Frontend::Kind, IpAddress, uint16_t, bool>;  // true for Frontend::inside
   struct Held {
     std::string uid;
     std::shared_ptr<Visits> visits = std::make_shared<Visits>();

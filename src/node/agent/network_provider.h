@@ -23,8 +23,8 @@ class NetworkProvider {
   virtual void start_services(network::PodNetwork& network) = 0;
   // The Node has got another pod CIDR than the network has. DNS and Services listen in the old one until a restart.
   virtual void restart_for_new_pod_cidr() = 0;
-  // Why network policies are not enforced, or an empty string.
-  virtual std::string policy_fault() const = 0;
+  // Why the rules for network policies and Services cannot be written. An empty string stands for no fault.
+  virtual std::vector<std::string> rule_faults() const = 0;
 
   // Returns true once the network policies of a pod with these addresses are in force, and false if the caller should
   // ask again shortly. An error explains why the pod must not start yet.

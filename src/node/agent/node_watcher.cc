@@ -127,8 +127,8 @@ void NodeWatcher::update_routes() {
   if (network_ == nullptr) return;
   other_nodes_.tell(*network_);
   std::string fault = network_->trouble();
-  if (const std::string policies = provider_.policy_fault(); !policies.empty())
-    fault += (fault.empty() ? "" : "; ") + policies;
+  for (const std::string& more : provider_.rule_faults())
+    if (!more.empty()) fault += (fault.empty() ? "" : "; ") + more;
   if (std::exchange(reported_fault_, fault) == fault) return;
   core_.status().set_network_trouble(fault);
   if (!fault.empty()) core_.events().record_for_node("Warning", "PodNetworkNotWhole", fault);

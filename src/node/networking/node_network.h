@@ -46,7 +46,7 @@ class NodeNetwork final : public NetworkProvider {
   Result<network::PodNetwork*> create_pod_network(const std::string& pod_cidrs) override EXCLUDES_LOCK(mutex_);
   void start_services(network::PodNetwork& network) override EXCLUDES_LOCK(mutex_);
   void restart_for_new_pod_cidr() override { settings_.request_restart(); }
-  std::string policy_fault() const override { return policies_->fault(); }
+  std::vector<std::string> rule_faults() const override { return {policies_->fault(), services_.rules_fault()}; }
   Result<bool> admit_pod(const Json& pod, const std::vector<std::string>& addresses) override;
   void release_pod(const std::string& uid) override;
 

@@ -209,6 +209,7 @@ Result<std::unique_ptr<proxy::Proxy>> NodeServices::create_proxy() {
   options.may_reach = [&policies = policies_](const IpAddress& client, const proxy::Backend& to) {
     return policies.lets_in(client, to.ip, to.port);
   };
+  options.report_fault = [this](const std::string& fault) { *rules_fault_.lock() = fault; };
   options.state_dir = settings_.state_dir();
   options.own_services = {"kube-system/kube-dns"};
   return proxy::Proxy::create(std::move(options), core_.mirror().source(api::kServices),

@@ -42,6 +42,8 @@ class NodeServices {
   void stop_dns_updates() EXCLUDES_LOCK(mutex_);
   // Lets other nodes take over this node's load balancer addresses, because the host is shutting down.
   void release_addresses() EXCLUDES_LOCK(mutex_);
+  // Why the rules for Services cannot be written, or an empty string.
+  std::string rules_fault() const { return *rules_fault_.lock(); }
 
  private:
   using Addresses = std::vector<IpAddress>;
@@ -61,6 +63,7 @@ class NodeServices {
   client::Client& uplink_;
   policy::Enforcer& policies_;
   dns::Process dns_;
+  Guarded<std::string> rules_fault_;
 
   Mutex mutex_;  // It is held for a whole attempt to start.
   network::PodNetwork* network_ GUARDED_BY(mutex_) = nullptr;

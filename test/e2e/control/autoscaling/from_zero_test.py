@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """A Service that holds its connections has no pod while nobody asks, and no request fails for that. Arguments go to the server."""
+import errno
+import select
 from concurrent.futures import ThreadPoolExecutor
 from workloads import *
 
@@ -44,7 +46,12 @@ for c in kept:
 s.until("who waits for too long is sent away", lambda: isinstance(echoes(nobody), ConnectionResetError))
 s.until("and it comes back to zero", lambda: s.replicas("web") == 0 and not s.pods("web"))
 
+cut = socket.create_connection(inside, timeout=90)
+cut.sendall(b"half")
+check(cut.recv(4) == b"half", "a connection is open")
 s.kill()
+check(select.select([cut], [], [], 60)[0] and cut.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET,
+      "a crash resets it, so that its stream does not look complete")
 s.start()
 s.until("after a crash connections are held again", lambda: "default/web" in s.admin("GET", "/api/v1/nodes/node-1/proxy/stats/connections")[1]
         and isinstance(echoes(nobody), ConnectionResetError))

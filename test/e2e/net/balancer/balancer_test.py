@@ -116,6 +116,11 @@ def health(address):
 
 
 s.wait("health checks tell which node has a pod", lambda: (health(IP6), health("10.98.7.12")) == ((503, 0), (200, 1)))
+s.patch(SERVICES, "local", metadata={"annotations": {"skerry.io/hold-connections": "60s"}})
+s.wait("the Service holds connections", lambda: (ask(s.client, NEAR[0], 80) or ("b", CLIENT))[1] != CLIENT)
+s.wait("and pods of the other node still reach it", lambda: who(a, NEAR[0], 80) == "b" and "default/local" in str(
+    s.must("GET", "/api/v1/nodes/node-1/proxy/stats/connections")))
+s.patch(SERVICES, "local", metadata={"annotations": None})
 
 
 def hears(name):

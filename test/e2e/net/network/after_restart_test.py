@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""The host ports and addresses of pods after Skerry restarts, and a policy that cannot be written."""
+"""The host ports and addresses of pods after Skerry restarts, and rules that cannot be written."""
 import contextlib
+import http.client
+import json
 import subprocess
 import urllib.request
 from pathlib import Path
@@ -13,6 +15,13 @@ def is_served():
     with contextlib.suppress(OSError), urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{IP}:8080", timeout=2) as page:
         return page.read() == b"served\n"
     return False
+
+
+def is_proxy_healthy(port):
+    with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection(IP, port, timeout=2)) as connection:
+        connection.request("GET", "/healthz")
+        return json.load(connection.getresponse())["serviceProxyHealthy"]
+    return None
 
 
 def holds_address(uid):
@@ -51,4 +60,14 @@ with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
     s.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies", {"metadata": {"name": "deny"}, "spec": {"podSelector": {}}})
     s.until("the Node reports that they are not enforced", lambda: "network policies are not enforced" in network_fault())
 s.until("until they are", lambda: not network_fault())
+
+local = s.must("POST", CORE + "services", {"metadata": {"name": "local"}, "spec": {
+    "type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 81}]}})["spec"]["healthCheckNodePort"]
+s.until("the proxy tells load balancers that it is healthy", lambda: is_proxy_healthy(local))
+with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
+    table = f"table inet skerry{s.instance}-services"
+    print(f"delete {table}; add {table} {{ flags owner; }}", file=owner.stdin, flush=True)
+    s.until("the Node reports that the rules for Services cannot be written", lambda: "rules for Services" in network_fault())
+    s.until("and load balancers learn of it", lambda: is_proxy_healthy(local) is False)
+s.until("until they are written", lambda: not network_fault() and is_proxy_healthy(local))
 done()

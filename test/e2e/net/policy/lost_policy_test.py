@@ -14,10 +14,9 @@ def mirror():
     return contextlib.closing(sqlite3.connect(till.data + "/agent/mirror.db", isolation_level=None))
 
 
-def is_stored():
+def stored(collection):
     with mirror() as rows:
-        found = rows.execute("SELECT count(*) FROM object WHERE key = 'policy-count' OR collection IN (?, 'pods')", [POLICIES])
-        return found.fetchone()[0] == 5
+        return rows.execute("SELECT count(*) FROM object WHERE collection = ?", [collection]).fetchone()[0]
 
 
 def starts(name):
@@ -37,10 +36,11 @@ till = lan.agent(server, name="till")
 for policy, app in ("deny", "private"), ("other", "absent"):
     server.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies",
                 {"metadata": {"name": policy}, "spec": {"podSelector": {"matchLabels": {"app": app}}}})
+lan.until("the node has stored the policies", lambda: stored(POLICIES) == 2)
 for pod in "private", "host":
     start(server, pod, f"echo start >>/share/{pod}; exec sleep 3600", {"volumeMounts": [{"name": "share", "mountPath": "/share"}]},
           volumes=[{"name": "share", "hostPath": {"path": share}}], hostNetwork=pod == "host")
-lan.until("the node has stored pods and policies", lambda: is_stored() and starts("private") == starts("host") == 1)
+lan.until("and the pods", lambda: stored("pods") == 2 and starts("private") == starts("host") == 1)
 server.stop()
 boot_offline()
 lan.until("with an intact mirror, the pods start offline", lambda: starts("private") == starts("host") == 2)

@@ -251,6 +251,16 @@ with probe.open(family(held), socket.SOCK_STREAM) as refused:
     refused.settimeout(60)
     check(refused.connect_ex((held, 5432)) == errno.ECONNRESET or select.select([refused], [], [], 60)[0],
           "and ends the others, though they would come from the pod's own node")
+with web.open(family(held), socket.SOCK_STREAM) as kept:
+    kept.connect((held, 5432))
+    select.select([cache.listen(5432)], [], [], 60)
+    with cache.listen(5432).accept()[0]:
+        c.put(ADMIN, {"apiVersion": "policy.networking.k8s.io/v1alpha1", "kind": "AdminNetworkPolicy", "metadata": {"name": "held"}, "spec": {
+            "priority": 1, "subject": {"namespaces": named("shop")},
+            "egress": [{"action": "Deny", "to": [{"pods": {"namespaceSelector": named("shop"), "podSelector": labelled(app="cache")}}]}]}})
+        check(select.select([kept], [], [], 60)[0], "a new egress rule of the client ends an open connection")
+check(not relayed(web, 1), "and refuses the next one")
+c.delete(ADMIN, "held")
 c.delete(POLICIES % "watch", "all"), c.delete(POLICIES % "shop", "all")
 
 # ---- what is open is cut
