@@ -1,4 +1,4 @@
-// DiscardTimer decides when to reset a connection of the mesh that writes to a peer which has gone.
+// DiscardTimer decides when to reset a relayed connection that writes to a peer which has gone.
 //
 // Only a reset tells the writer that its data is discarded, but it also destroys what the peer had sent and the
 // writer has not read yet. So the reset waits while that data moves. The kernel shows a slow reader's progress in steps

@@ -1,4 +1,5 @@
 // HTTP/1.1 and upgrades from a client: one request at a time, and nothing of the next is looked at before.
+#include "lib/os/linger.h"
 #include "net/ingress/client_wire.h"
 #include "net/ingress/http1.h"
 #include "net/ingress/relay.h"
@@ -48,7 +49,7 @@ class Http1ClientWire final : public Wire, public Receiver {
   void become_relay(std::string_view input) {
     const auto [own_side, pod_side] = make_upgraded_relay(wires_, visitor_.name, exchange_->backend());
     if (!exchange_->hand_over(*pod_side)) {
-      reset_on_close(transport_.fd());
+      os::reset_on_close(transport_.fd());
       return close();
     }
     exchange_.reset();
@@ -106,7 +107,8 @@ class Http1ClientWire final : public Wire, public Receiver {
     current_.becomes_relay = upgraded && visitor_.mesh.address;
     if (current_.unframed_body_open) {  // An orderly close would mark the end of a body that was cut short.
       is_exact_ = true;
-      reset_on_close(transport_.fd());
+      waits_for_reader_ = static_cast<bool>(visitor_.mesh.address);
+      os::reset_on_close(transport_.fd());
     }
     // A draining proxy does not close an idle connection early, because the client may be sending on it just then.
     if (wires_.draining() || !current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))

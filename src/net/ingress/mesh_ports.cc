@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/os/linger.h"
 #include "net/ingress/client_wire.h"
 #include "net/ingress/relay.h"
 #include "net/ingress/sockets.h"
@@ -79,12 +80,13 @@ void take_captured(Switchboard& board, http::Transport transport, const Ends& en
   const policy::MeshState& state = board.mesh->state;
   const auto pod = state.local_pods.find(ends.from.address);
   const std::optional<Endpoint> dialled = original_destination(transport.fd(), ends.from.address.is_v4());
-  if (!dialled || pod == state.local_pods.end() || pod->second.identity.empty()) return reset_on_close(transport.fd());
+  if (!dialled || pod == state.local_pods.end() || pod->second.identity.empty())
+    return os::reset_on_close(transport.fd());
   Visitor visitor = mesh_visitor({ends.from.address, pod->second.identity}, *dialled);
   const MeshFrontend* frontend = board.setup.table->mesh_frontend(dialled->address, dialled->port);
   if (frontend != nullptr && board.setup.table->mesh_site(*frontend, visitor.mesh.identity) != nullptr)
     return make_http1_client_wire(board, std::move(transport), std::move(visitor))->open(false);
-  if (frontend == nullptr && state.peer_of(dialled->address) == nullptr) return reset_on_close(transport.fd());
+  if (frontend == nullptr && state.peer_of(dialled->address) == nullptr) return os::reset_on_close(transport.fd());
   const BackendPtr backend = frontend != nullptr ? board.backends[frontend->target] : backend_for_address(*dialled);
   std::string pod_token = frontend != nullptr && frontend->has_affinity ? backend->token_for(visitor.name) : "";
   make_mesh_relay(board, std::move(transport), backend, visitor, std::move(pod_token))->open(false);

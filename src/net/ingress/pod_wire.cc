@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/url.h"
+#include "lib/os/linger.h"
 #include "net/ingress/sockets.h"
 
 namespace skerry::ingress {
@@ -49,7 +50,7 @@ void PodWire::carry(std::shared_ptr<Call> call) {
 }
 
 void PodWire::abandon() {
-  if (call_ && call_->mesh_client.address && !call_->question.upgrade.empty()) reset_on_close(transport_.fd());
+  if (call_ && call_->mesh_client.address && !call_->question.upgrade.empty()) os::reset_on_close(transport_.fd());
   abandoned_ = true;
   call_ = nullptr;
   want_turn();

@@ -21,6 +21,7 @@ class Pipe : public Wire {
   Pipe(Wires& wires, http::Transport transport, std::string client, bool of_mesh)
       : Wire(wires, std::move(transport)), client_(std::move(client)), of_mesh_(of_mesh) {
     is_exact_ = true;
+    waits_for_reader_ = of_mesh;
   }
 
   void pair_with(Pipe& other) { other_ = &other, other.other_ = this; }
@@ -74,9 +75,8 @@ class Pipe : public Wire {
  private:
   void pass_end() {
     passed_end_ = true;
-    // Outside the mesh, many clients end a TLS connection in good order but without a close_notify.
-    const bool lacks_only_notify = broken_ && !of_mesh_ && transport_.tls() && !peer_state(transport_.fd()).closed;
-    if (!broken_ || has_close_notify_ || lacks_only_notify) other_->end_output();
+    // Outside the mesh, TLS reports any end as a close_notify, because many clients send none.
+    if (!broken_ || (of_mesh_ && has_close_notify_)) other_->end_output();
     if (!broken_ && !other_->passed_end_) return;
     part()->let_go();
     let_go();

@@ -62,11 +62,6 @@ std::optional<Endpoint> original_destination(int socket, bool v4) {
   return endpoint_at(address);
 }
 
-void reset_on_close(int socket, bool on) {
-  const linger at_once{.l_onoff = on ? 1 : 0, .l_linger = 0};
-  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-}
-
 void set_slow_keepalive(int socket) {
   constexpr int kOn = 1, kIdleSeconds = 30, kIntervalSeconds = 5;
   ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &kIdleSeconds, sizeof kIdleSeconds);

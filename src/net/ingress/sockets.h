@@ -19,8 +19,6 @@ os::Fd dial(const Endpoint& to, bool udp);
 
 // Where a connection was going before the kernel redirected it.
 std::optional<Endpoint> original_destination(int socket, bool v4);
-// While this is on, closing the socket sends a reset, also if the process dies.
-void reset_on_close(int socket, bool on = true);
 // An idle connection is probed after 30 seconds, and given up after 45 more without a response.
 void set_slow_keepalive(int socket);
 

@@ -21,14 +21,16 @@ const Json& rules_of(const Json& ingress) { return json::list_of(json::find(ingr
 
 // An entry that names the host comes first, then one with a wildcard, and then one without hosts.
 std::optional<std::string> certificate_for(const Json& ingress, const std::string& host) {
+  std::optional<std::string> without_secret;
   for (const std::string& wanted : {host, wildcard_over(host), std::string()})
     for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) {
       const auto names = json::strings(json::find(tls, "hosts"));
       if (!host.empty() && !(wanted.empty() ? names.empty() : std::ranges::contains(names, wanted))) continue;
       const std::string secret = json::str(tls, "secretName");
-      return secret.empty() ? "" : api::make_key(namespace_of(ingress), secret);
+      if (!secret.empty()) return api::make_key(namespace_of(ingress), secret);
+      without_secret = "";
     }
-  return std::nullopt;
+  return without_secret;
 }
 
 Route route_at(const Json& path, const Annotated& notes) {

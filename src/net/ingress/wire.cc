@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "lib/base/log.h"
+#include "lib/os/linger.h"
 #include "net/ingress/sockets.h"
 
 namespace skerry::ingress {
@@ -65,7 +66,7 @@ void Wires::make_room() {
 
 void Wire::open(bool connecting) {
   heard_ = wrote_ = now();
-  if (is_exact_) reset_on_close(transport_.fd());
+  if (is_exact_) os::reset_on_close(transport_.fd());
   writable_ = !connecting;
   interest_ = connecting ? EPOLLIN | EPOLLOUT : EPOLLIN;
   place_ = wires_.open_.insert(wires_.open_.end(), this);
@@ -87,7 +88,7 @@ void Wire::withdraw() {
 void Wire::close() {
   if (closed_) return;
   withdraw();
-  if (is_exact_ && output_ended_) reset_on_close(transport_.fd(), false);
+  if (is_exact_ && output_ended_) os::reset_on_close(transport_.fd(), false);
   transport_.close();
   on_closed();
 }
@@ -123,9 +124,10 @@ void Wire::on_wake() {
 
 MonoTime Wire::due() const {
   if (!leaving_) return deadline();
+  const bool kernel_delivers_rest = is_exact_ ? output_ended_ : out_.empty();
+  const MonoTime last = waits_for_reader_ ? MonoTime::max() : wrote_ + (kernel_delivers_rest ? kLinger : kLastWrite);
   // No event tells of the last acknowledgement.
-  if (is_exact_) return now() + kCheckDeliveryEvery;
-  return wrote_ + (out_.empty() ? kLinger : kLastWrite);
+  return is_exact_ ? std::min(last, now() + kCheckDeliveryEvery) : last;
 }
 
 size_t Wire::undelivered() const { return out_.size() + peer_state(transport_.fd()).unacknowledged; }
@@ -184,7 +186,7 @@ std::string_view Wire::read() {
   readable_ = io == Io::kDone && transport_.has_buffered();  // of the rest epoll tells again
   ended_ = io == Io::kEnd || io == Io::kFailed;
   if (io == Io::kFailed) broken_ = true;
-  has_close_notify_ = is_exact_ && io == Io::kEnd && transport_.tls();
+  has_close_notify_ = io == Io::kEnd && transport_.tls();
   if (io == Io::kWantWrite) writable_ = false;
   if (n > 0) heard_ = now();
   if (in_.empty()) return {buffer, n};

@@ -80,9 +80,10 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   Wires& wires_;
   http::Transport transport_;
   std::unique_ptr<MeshLink> link_;  // Of a connection to a pod. It is established only when that is open.
-  // Unless its output was ended, it is reset, so that a stream that is cut short does not look
-  // complete. If it was, the rest waits for its reader, without a deadline unless that sends more.
+  // Unless its output was ended, it is reset, so that a stream that is cut short does not look complete.
   bool is_exact_ = false;
+  // Of an exact wire in the mesh: the rest waits for its reader, without a deadline unless that sends more.
+  bool waits_for_reader_ = false;
   std::string out_;
   bool established_ = false;       // connected, and TLS agreed on
   bool ended_ = false;             // no more input will come

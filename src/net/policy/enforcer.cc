@@ -138,9 +138,9 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   MeshFeed& mesh() override { return mesh_; }
 
-  bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
+  std::optional<bool> allows_relayed(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
     auto inward = inward_.lock();
-    if (!*inward) return !active_;
+    if (!*inward) return active_ ? std::nullopt : std::optional(true);
     const Inward& known = **inward;
     const bool is_node = std::ranges::count(known.node, client) > 0;
     const auto egress = known.filters[kOut].find(client);

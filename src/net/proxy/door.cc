@@ -2,12 +2,14 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cstring>
 
 #include "lib/base/backoff.h"
 
+#include "lib/os/linger.h"
 #include "lib/os/socket_address.h"
 
 namespace skerry::proxy {
@@ -22,10 +24,9 @@ constexpr int kStepsInOneTurn = 16;
 constexpr seconds kBackendAnswersWithin{3};
 constexpr seconds kPoliciesKnowPodWithin{3}, kCheckPoliciesEvery{1};
 
-// While this is on, closing the socket sends a reset, also if the process dies. So a cut stream does not look complete.
-void set_reset_on_close(int socket, bool on) {
-  const linger at_once{on ? 1 : 0, 0};
-  setsockopt(socket, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+bool has_received_fin(int socket) {
+  pollfd event{socket, POLLRDHUP, 0};
+  return poll(&event, 1, 0) > 0;
 }
 
 // Accepted ones inherit the options. A peer that has vanished must not count as a connection for hours.
@@ -39,7 +40,7 @@ os::Fd door_socket(int family) {
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
   set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 15);
-  set_reset_on_close(fd.get(), true);
+  os::reset_on_close(fd.get());
   return fd;
 }
 
@@ -91,20 +92,26 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   }
   void on_deadline() override {
     if (!connected_) return try_again();
-    if (!is_allowed()) return end(true);
-    loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
+    // The policies forget a pod that has exited. What it had sent in full is still delivered.
+    const bool is_draining = (down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
+                             (up_ != Flow::kEnded && has_received_fin(client_.get()));
+    if (is_draining || is_allowed()) return loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
+    if (down_ == Flow::kEnded) drop(client_, false);
+    if (up_ == Flow::kEnded) drop(backend_, false);
+    end(true);
   }
   void on_stop() override { end(true); }
 
-  bool is_allowed() const { return !door_->p_.may_reach || door_->p_.may_reach(from_, chosen_); }
+  bool is_allowed() const { return !door_->p_.may_reach || door_->p_.may_reach(from_, chosen_, connected_); }
 
   void try_backend() {
     const auto& backends = door_->backends_;
     set_without_backend(backends.empty());
+    const MonoTime refuse_from = std::exchange(refuse_from_, MonoTime::max());
     if (backends.empty()) return loop_.set_deadline(*this, due_);
     chosen_ = backends[turn_++ % backends.size()];
     if (!is_allowed()) {  // The client's policies may not know a pod yet that has just started.
-      refuse_from_ = std::min(refuse_from_, loop_.now() + kPoliciesKnowPodWithin);
+      refuse_from_ = std::min(refuse_from, loop_.now() + kPoliciesKnowPodWithin);
       return loop_.now() < refuse_from_ ? try_again() : end(true);
     }
     const os::SocketAddress address(chosen_.ip, chosen_.port);
@@ -160,7 +167,7 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
 
   void drop(os::Fd& fd, bool reset) {
     if (!fd) return;
-    if (!reset) set_reset_on_close(fd.get(), false);
+    if (!reset) os::reset_on_close(fd.get(), false);
     loop_.remove(fd.get());
     fd.reset();
   }

@@ -28,7 +28,7 @@ constexpr const char* kMendTable = "table";
 constexpr const char* kMendPrograms = "programs";
 constexpr const char* kOwnNode = "node";  // where it is, or whom it hears, may have changed
 constexpr seconds kProgramsAgain{5};      // the kernel tells nobody that one was detached
-constexpr seconds kRoomAgain{30};
+constexpr seconds kRoomAgain{30}, kWriteAgain{2};
 constexpr const char* kHeadlessLabel = "service.kubernetes.io/headless";  // the slice is for DNS only
 constexpr size_t kMostPortsOfService = 2048;                              // planning takes the square of them
 
@@ -237,19 +237,19 @@ void Proxy::read_routed_services() {
   for (const std::string& service : changed) controller_.enqueue(service);
 }
 
-Status Proxy::note_write(Status written) {
-  if (options_.report_fault)
-    options_.report_fault(written ? "" : "the rules for Services cannot be written: " + written.error().message);
+void Proxy::report_write(const Status& written) {
   if (balancing_) balancing_->set_proxy_health(written.has_value());
-  return written;
+  const std::string fault = written ? "" : "the rules for Services cannot be written: " + written.error().message;
+  if (std::exchange(fault_, fault) != fault && !written) LOG_ERROR("proxy", fault);
+  if (options_.report_fault) options_.report_fault(fault);
 }
 
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
     // In this order, so that nftables has an address before eBPF drops an earlier run's entry for it.
-    const Status written = note_write(nftables_->commit());
-    if (ebpf_) TRY(ebpf_->commit());
-    TRY(written);
+    const Status written = nftables_->commit(), programmed = ebpf_ ? ebpf_->commit() : Status();
+    report_write(written ? programmed : written);
+    if (!written || !programmed) return client::Outcome{kWriteAgain};
     // The first table has loaded conntrack's module.
     if (!options_.state_dir.empty() && !std::exchange(has_tuned_conntrack_, true))
       network::tune_conntrack(options_.state_dir);
@@ -264,7 +264,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     controller_.enqueue(kCommit);
   } else if (key == kMendTable) {
     LOG_INFO("proxy", "another program changed the rules for Services: restoring them");
-    TRY(note_write(nftables_->mend()));
+    if (!nftables_->mend()) controller_.enqueue(kCommit);  // which writes the whole table, and reports a failure
   } else if (key == kMendPrograms) {
     TRY(ebpf_->mend());
     return client::Outcome{kProgramsAgain};

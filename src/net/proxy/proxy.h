@@ -76,7 +76,7 @@ class Proxy final : public client::Reconciler {
   Proxy(ProxyOptions options, client::ObjectSource& services, client::ObjectSource& slices, Executor& executor);
   void on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after);
   void look_at_node();
-  Status note_write(Status written);
+  void report_write(const Status& written);
   void read_routed_services();
   Result<client::Outcome> reconcile_service(const client::Key& key);
   bool finds_room(const client::Key& key, const std::vector<Frontend>& frontends);
@@ -93,6 +93,7 @@ class Proxy final : public client::Reconciler {
   std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
   bool has_tuned_conntrack_ = false;                        // used by one reconcile at a time
+  std::string fault_;                                       // of the last commit; used by one reconcile at a time
   std::set<std::string> routed_;                            // Services with mesh routes; as the next
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time

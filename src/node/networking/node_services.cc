@@ -206,8 +206,8 @@ Result<std::unique_ptr<proxy::Proxy>> NodeServices::create_proxy() {
   options.cgroup_root = cgroup2_mount(core_.options().root_cgroup);
   options.pin_dir = settings_.layout.pin_dir();
   options.mode = settings_.proxy_mode;
-  options.may_reach = [&policies = policies_](const IpAddress& client, const proxy::Backend& to) {
-    return policies.lets_in(client, to.ip, to.port);
+  options.may_reach = [&policies = policies_](const IpAddress& client, const proxy::Backend& to, bool is_open) {
+    return policies.allows_relayed(client, to.ip, to.port).value_or(is_open);
   };
   options.report_fault = [this](const std::string& fault) { *rules_fault_.lock() = fault; };
   options.state_dir = settings_.state_dir();

@@ -16,7 +16,7 @@ s.pod("web")
 certificates = {name: s.certificate(name) for name in ("any", "wildcard", "exact")}
 hosts = {"other.test": "any", "*.shop.test": "wildcard", "till.shop.test": "exact"}
 s.ingress("all", "web", rules=[rule(host, "web") for host in hosts], tls=[
-    {"secretName": "any"}, {"secretName": "wildcard", "hosts": ["*.shop.test"]}, {"secretName": "exact", "hosts": ["till.shop.test"]}])
+    {"hosts": ["other.test"]}, {"secretName": "any"}, {"secretName": "wildcard", "hosts": ["*.shop.test"]}, {"secretName": "exact", "hosts": ["till.shop.test"]}])
 for host, name in hosts.items():
     s.until(f"{host} gets the closest entry of spec.tls", lambda: shown(host.replace("*", "a")) == certificates[name])
 s.pod("app")
