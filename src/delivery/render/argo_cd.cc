@@ -234,7 +234,7 @@ class ArgoSource {
     const auto skipped = static_cast<ptrdiff_t>(json::boolean(options, "skipCrds") ? out.definitions : 0);
     out.objects.erase(out.objects.begin(), out.objects.begin() + skipped);
     out.origins.erase(out.origins.begin(), out.origins.begin() + skipped);
-    out.definitions = 0;  // Argo CD applies them like any manifest.
+    out.definitions -= static_cast<size_t>(skipped);
     return out;
   }
 

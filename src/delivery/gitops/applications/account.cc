@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "delivery/gitops/applications/blockers.h"
-#include "delivery/gitops/applications/crd_fields.h"
 #include "delivery/gitops/applications/difference.h"
 #include "delivery/gitops/applications/flux_adoption.h"
 #include "delivery/gitops/applications/job_results.h"
@@ -133,11 +132,6 @@ bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
          json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
 }
 
-bool has_entry_for(const Json& application, const ObjectId& id) {
-  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
-                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
-}
-
 Json patch_operation(const char* name, const std::string& path, Json value) {
   return {{"op", name}, {"path", path}, {"value", std::move(value)}};
 }
@@ -264,6 +258,10 @@ bool Account::serves(const ObjectId& id) const {
 bool Account::owns(const Json& live) const {
   return annotation_in(live, kApplicationMark) == key_ || was_applied_by_flux(live, application_);
 }
+bool Account::has_entry_for(const ObjectId& id) const {
+  return std::ranges::any_of(json::list_of(json::find(application_, "status"), "objects"),
+                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
+}
 bool Account::is_itself(const ObjectId& id) const { return id.key() == self_.key(); }
 
 Status Account::check_claim(const Json& live) {
@@ -286,7 +284,8 @@ Status Account::check_claim(const Json& live) {
   return {};
 }
 
-void Account::use_release(const Release& release, const std::string& occasion, Json rewritten) {
+void Account::use_release(const Release& release, const std::string& occasion, Json rewritten, Rollback rollback) {
+  rollback_ = rollback;
   rewritten_ = std::move(rewritten);
   rolls_back_ = occasion == "rollback";
   autoscaled_.clear();
@@ -363,49 +362,6 @@ std::optional<Comparison> Account::compare_shared(const Release::Item& item, con
   return out;
 }
 
-Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item, const Json& live) const {
-  if (item.is_bundled || !lacks_fields_of(live, item.object())) return Comparison::kUncontested;
-  // Otherwise an object that uses a missing field is refused, which reports itself.
-  return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
-}
-
-// Nothing if the CRD may be written. Objects would lose the fields that it loses.
-std::optional<Comparison> Account::spare_crd(const Release::Item& item, const Json& live) const {
-  const Json crd = item.object();
-  const bool is_changed = owns(live) && (rolls_back_ || previous_(item.id) != crd);
-  // A change in the Source may remove fields. A chart's crds/ is no such request, because Helm never updates it.
-  if (is_changed && !rolls_back_ && !item.is_bundled) return std::nullopt;
-  // The API server refuses to drop a stored version, which the rollback then reports.
-  if (rolls_back_ && lacks_stored_version_of(crd, live)) return std::nullopt;
-  if (lacks_fields_of(crd, live)) {
-    const bool only_removes = !lacks_fields_of(live, crd);
-    if (only_removes)
-      return Comparison{.live = live, .contest = item.is_bundled ? Comparison::kUncontested : Comparison::kSpared};
-    if (item.is_bundled && !is_changed) return Comparison{.live = live, .contest = Comparison::kSpared};
-  }
-  if (has_values_that_are_lost(crd, live)) return Comparison{.live = live, .contest = Comparison::kSpared};
-  return std::nullopt;
-}
-
-// Also true if the objects cannot be read. Those that are about to be applied again do not count.
-bool Account::has_values_that_are_lost(const Json& crd, const Json& live) const {
-  for (const Json& version : json::list_of(json::find(live, "spec"), "versions")) {
-    const std::string name = json::str(version, "name");
-    const Json &schema = schema_of_version(crd, name), &live_schema = schema_of_version(live, name);
-    if (!json::boolean(version, "served") || schema.is_null() || schema == live_schema) continue;
-    const Result<api::List> objects =
-        context_.client.list({json::str(live, {"spec", "group"}), name, json::str(live, {"spec", "names", "plural"})});
-    if (!objects && objects.error().is(Reason::kNotFound)) continue;  // The CRD is not established.
-    if (!objects) return true;
-    for (const api::ObjectPtr& stored : objects->items) {
-      Json object = stored->json();
-      const bool is_applied_again = rolls_back_ ? !annotation_in(object, kApplicationMark).empty() : owns(object);
-      if (!is_applied_again && loses_value(std::move(object), schema, live_schema)) return true;
-    }
-  }
-  return false;
-}
-
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
   for (int tries = 1;; ++tries) {
     auto result = compare_once(item, secretive, mend, creates);
@@ -426,7 +382,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
-    const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
+    const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(item.id);
     if (is_crd && !is_moving) out.contest = contest_about_shared_crd(item, out.live);
     if (item.id.is_foundation()) return out;
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
@@ -440,7 +396,10 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     return out;
   }
   if (is_crd && !api::is_unchanged_built_in((*stored)->meta()))
-    if (auto kept = spare_crd(item, out.live)) return std::move(*kept);
+    if (const auto spared = TRY(spare_crd(item, out.live))) {
+      out.contest = *spared;
+      return out;
+    }
 
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;

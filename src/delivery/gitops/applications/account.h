@@ -47,8 +47,10 @@ class Account {
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
   std::string ignored_fields() const;  // so far, for a message
+  // Whether the steps of a rollback are running, and whether other Applications roll back too.
+  enum class Rollback { kNotRunning, kAlone, kWithOthers };
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
-  void use_release(const Release& release, const std::string& occasion, Json rewritten);
+  void use_release(const Release& release, const std::string& occasion, Json rewritten, Rollback rollback);
 
   Result<Json> get(const ObjectId& id);             // null if there is none, or no such kind
   Result<api::ObjectPtr> read(const ObjectId& id);  // with its field managers
@@ -99,8 +101,11 @@ class Account {
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
-  std::optional<Comparison> spare_crd(const Release::Item& item, const Json& live) const;
-  bool has_values_that_are_lost(const Json& crd, const Json& live) const;
+  // Empty if the CRD may be written. Invalid if the release must not be applied without it.
+  Result<std::optional<Comparison::Contest>> spare_crd(const Release::Item& item, const Json& live) const;
+  // Its name, or an empty string. Values that are about to be applied again do not count.
+  Result<std::string> object_that_loses_value(const Json& crd, const Json& live) const;
+  bool has_entry_for(const ObjectId& id) const;  // in the Application's status
   Json ignore_rules_for(const Release::Item& item) const;
   // `must_be_active`: a ScaledObject that is refused does not count.
   bool is_autoscaled(const ObjectId& id, bool must_be_active = false);
@@ -116,7 +121,8 @@ class Account {
   const Previous previous_;
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
-  bool rolls_back_ = false;
+  bool rolls_back_ = false;  // It stays true after the last step.
+  Rollback rollback_ = Rollback::kNotRunning;
   Json rewritten_;
   std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;

@@ -18,14 +18,27 @@ const Json& schema_of_field(const Json& schema, const std::string& name) {
   return named.is_null() ? json::find(schema, "additionalProperties") : named;
 }
 
-bool drops_fields_of(const Json& schema, const Json& other) {
+// Whether it drops or describes a field to which `other` gives no name.
+bool narrows_free_form(const Json& schema, const Json& other) {
+  const auto is_free_form = [](const Json& one) {
+    return keeps_unknown_fields(one) || json::find(one, "additionalProperties").is_object();
+  };
+  if (!is_free_form(other)) return false;
+  if (!is_free_form(schema) || (keeps_unknown_fields(other) && !keeps_unknown_fields(schema))) return true;
+  for (const auto& field : json::object_or_empty(json::find(schema, "properties")).items())
+    if (!json::find(other, "properties").contains(field.key())) return true;
+  return false;
+}
+
+bool drops_fields_of(const Json& schema, const Json& other, bool counts_free_form) {
   if (!other.is_object()) return false;
+  if (counts_free_form && narrows_free_form(schema, other)) return true;
   for (const auto& [name, field] : json::object_or_empty(json::find(other, "properties")).items()) {
     const Json& own = schema_of_field(schema, name);
-    if (own.is_object() ? drops_fields_of(own, field) : !keeps_unknown_fields(schema)) return true;
+    if (own.is_object() ? drops_fields_of(own, field, counts_free_form) : !keeps_unknown_fields(schema)) return true;
   }
   return std::ranges::any_of(std::array{"items", "additionalProperties"}, [&](const char* part) {
-    return schema.contains(part) && drops_fields_of(schema[part], json::find(other, part));
+    return schema.contains(part) && drops_fields_of(schema[part], json::find(other, part), counts_free_form);
   });
 }
 
@@ -55,7 +68,8 @@ bool lacks_fields_of(const Json& crd, const Json& other) {
   return std::ranges::any_of(json::list_of(json::find(other, "spec"), "versions"), [&](const Json& version) {
     const std::string name = json::str(version, "name");
     const Json& own = schema_of_version(crd, name);
-    return json::boolean(version, "served") && (own.is_null() || drops_fields_of(own, schema_of_version(other, name)));
+    return json::boolean(version, "served") &&
+           (own.is_null() || drops_fields_of(own, schema_of_version(other, name), /*counts_free_form=*/false));
   });
 }
 
@@ -66,6 +80,10 @@ bool lacks_stored_version_of(const Json& crd, const Json& live) {
 
 const Json& schema_of_version(const Json& crd, const std::string& version) {
   return json::find(version_named(crd, version), {"schema", "openAPIV3Schema"});
+}
+
+bool may_drop_values_of(const Json& schema, const Json& live_schema) {
+  return drops_fields_of(schema, live_schema, /*counts_free_form=*/true);
 }
 
 bool loses_value(Json object, const Json& schema, const Json& live_schema) {

@@ -14,6 +14,8 @@ bool lacks_stored_version_of(const Json& crd, const Json& live);
 
 // Null if the CRD has no such version.
 const Json& schema_of_version(const Json& crd, const std::string& version);
+// Whether it drops any value that `live_schema` keeps, also in a free-form field.
+bool may_drop_values_of(const Json& schema, const Json& live_schema);
 // Whether an object of `live_schema` has a value that `schema` drops. Its status and default values do not count.
 bool loses_value(Json object, const Json& schema, const Json& live_schema);
 

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "delivery/gitops/applications/release.h"
 #include "lib/json/yaml.h"
 
 namespace skerry::gitops {
@@ -32,7 +33,22 @@ TEST_CASE("crd fields: only a value that somebody has set counts as lost") {
     const Json object =
         json::parse_yaml("{kind: A, metadata: {name: a}, status: {b: 1}, spec: " + one.spec + "}").value();
     CHECK(loses_value(object, of_spec(one.schema), live) == one.loses);
+    if (one.loses) CHECK(may_drop_values_of(of_spec(one.schema), live));
   }
+  CHECK_FALSE(may_drop_values_of(live, live));
+  CHECK_FALSE(may_drop_values_of(of_spec("{properties: {a: {}, b: {}}}"), of_spec("{properties: {a: {}}}")));
+}
+
+TEST_CASE("crd fields: a release of commit 7a9bd3d9 knows the CRDs of crds/ from its chart's description") {
+  Json head;
+  head["helm"] = {{"name", "a"}, {"description", R"({"sources":{"CustomResourceDefinition/templated":"a/b.yaml"}})"}};
+  std::string stored = json::dump(head);
+  for (const char* name : {"bundled", "templated"})
+    stored +=
+        "\n" + json::dump(ObjectId{"apiextensions.k8s.io/v1", "CustomResourceDefinition", "", name}.entry()) + "\n{}";
+  const Release release = Release::decode(Release::decode(stored).value().encode()).value();
+  CHECK(release.items.at(0).is_bundled);
+  CHECK_FALSE(release.items.at(1).is_bundled);
 }
 
 }  // namespace

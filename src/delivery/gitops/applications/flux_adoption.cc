@@ -189,7 +189,11 @@ Status continue_flux_release(Release& release, Account& account, const Json& def
     }
     objects.clear();
     for (auto& entry : by_key) objects.push_back(std::move(entry.second));
-    release.items = TRY(Release::of(std::move(objects))).items;
+    Release continued = TRY(Release::of(std::move(objects)));
+    for (const Release::Item& former : release.items)
+      if (former.is_bundled)
+        for (Release::Item& item : continued.items) item.is_bundled |= item.id.key() == former.id.key();
+    release.items = std::move(continued.items);
   }
   release.provenance["adopted"] = true;
   release.provenance["occasion"] = "restore";

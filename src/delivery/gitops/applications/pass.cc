@@ -226,7 +226,7 @@ Status ApplicationPass::consider(const Release& latest) {
     return {};
   } else if (latest.looked_up && memory_.rendering == Memory::Rendering::kOfUnknownAge && !asked_ && !undoes &&
              !is_retry) {  // Another rendering could restart the count of retries.
-    render_again(Memory::Rendering::kRepeated);
+    render_again();
   } else {
     memory_.rendering = Memory::Rendering::kOfUnknownAge;
     if (!remove_unstarted_hook() && running_hook_exists())
@@ -259,7 +259,7 @@ bool ApplicationPass::may_begin(const Release& latest, const Rehearsal& rehearsa
     return false;
   }
   if (memory_.rendering == Memory::Rendering::kOutdated && !findings_.suspended) {
-    render_again(Memory::Rendering::kOfUnknownAge);
+    render_again();
     return false;
   }
   if (rehearsal.refusal.empty()) return true;

@@ -70,7 +70,6 @@ class ApplicationPass {
     enum class Rendering {
       kOfUnknownAge,
       kOfThisPass,
-      kRepeated,  // for the next run, which is done only once
       kOutdated,  // The Application has been suspended, or has waited for its dependencies.
     } rendering = Rendering::kOfUnknownAge;
     Backoff renders{seconds(2), seconds(1800)};
@@ -157,7 +156,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
-  void render_again(Memory::Rendering then);
+  void render_again();
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);
   bool has_relevant_health(const Release::Item& item) const;

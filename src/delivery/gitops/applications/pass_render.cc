@@ -151,13 +151,13 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);
-  if (memory_.rendering != Memory::Rendering::kRepeated) memory_.rendering = Memory::Rendering::kOfThisPass;
+  memory_.rendering = Memory::Rendering::kOfThisPass;
   return release;
 }
 
 // In this pass, before the release begins: a kind or a Secret that the chart has missed may exist by now.
-void ApplicationPass::render_again(Memory::Rendering then) {
-  memory_.rendering = then;
+void ApplicationPass::render_again() {
+  memory_.rendering = Memory::Rendering::kOfThisPass;
   memory_.rendered_for = record_.inputs = "";
   renders_again_ = true;
 }

@@ -154,6 +154,17 @@ void add_wave_steps(const Release& release, bool with_hooks, std::vector<Release
   if (!clear.items.empty()) steps.push_back(std::move(clear));
 }
 
+// For a release that commit 7a9bd3d9 has stored. Its chart's description names only the objects of templates.
+void mark_bundled_crds(Release& release) {
+  const auto is_crd = [](const Release::Item& item) {
+    return item.id.is("apiextensions.k8s.io", "CustomResourceDefinition");
+  };
+  if (release.helm.name.empty() || std::ranges::none_of(release.items, is_crd)) return;
+  const Json described = json::parse_json(release.helm.description).value_or(Json());
+  for (Release::Item& item : release.items)
+    item.is_bundled = is_crd(item) && !json::find(described, "sources").contains(item.id.kind + "/" + item.id.name);
+}
+
 }  // namespace
 
 Json Release::Item::object() const {
@@ -178,6 +189,7 @@ Result<Release> Release::of(std::vector<Json> objects, size_t bundled) {
 }
 
 void Release::interpret(const ToolRules& rules) {
+  for (Item& item : items) item.is_bundled &= rules.name != "ArgoCD";  // It applies crds/ like any manifest.
   // A restore has interpreted it already, and has then selected the hooks that may run.
   if (rules.reads_argo_annotations || provenance.contains("restored")) return;
   for (Item& item : items) {
@@ -199,6 +211,7 @@ std::string Release::encode() const {
   Json head;
   head["files"] = files;
   head["secretive"] = secretive;
+  head["marksBundled"] = true;
   if (!provenance.is_null()) head["provenance"] = provenance;
   if (looked_up) head["lookedUp"] = true;
   if (!missing_apis.empty()) head["missingApis"] = missing_apis;
@@ -239,6 +252,7 @@ Result<Release> Release::decode(std::string_view text) {
                              json::strings(json::find(entry, "hooks")), std::string(lines[i + 1]),
                              json::boolean(entry, "hasRandomName"), json::boolean(entry, "isBundled")});
   }
+  if (!head.contains("marksBundled")) mark_bundled_crds(release);
   return release;
 }
 

@@ -26,10 +26,6 @@ bool is_gitops_entry(const api::ManagedEntry& entry) {
   return entry.manager.name == kFieldManager && entry.manager.applies && entry.manager.subresource.empty();
 }
 
-api::FieldSet fields_of_entry(const api::ManagedEntry& entry) {
-  return api::FieldSet::parse(json::parse_json(entry.fields).value_or(Json())).value_or(api::FieldSet());
-}
-
 struct Located {
   const Json* value = nullptr;
   std::string pointer{};  // one step of a JSON pointer
@@ -148,6 +144,10 @@ class OneVersion final : public api::Versions {
 };
 
 }  // namespace
+
+api::FieldSet fields_of_entry(const api::ManagedEntry& entry) {
+  return api::FieldSet::parse(json::parse_json(entry.fields).value_or(Json())).value_or(api::FieldSet());
+}
 
 bool has_replaced_manager(const api::ManagedEntries& entries) {
   return std::ranges::any_of(entries, is_replaced_manager);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/apply/field_set.h"
 #include "kube/api/apply/managed_fields.h"
 #include "kube/api/resource.h"
 
@@ -34,6 +35,8 @@ struct Takeover {
   bool whole = false;
   bool spares_kubectl = false;  // Its fields are edits, which Flux's helm-controller has kept too.
 };
+
+api::FieldSet fields_of_entry(const api::ManagedEntry& entry);  // Empty if they cannot be read.
 
 // The entries after those fields have gone to kFieldManager; nothing if there are no such fields.
 std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const Takeover& takeover);

@@ -36,6 +36,10 @@ def add_object(plural, **spec):
     s.until(f"a user adds one of the {plural}", lambda: s.admin("POST", f"/apis/example.com/v1/namespaces/default/{plural}", body)[0] == 201)
 
 
+def scale(name, **spec):
+    return resource("example.com/v1", "Scale", name, spec=spec)
+
+
 def record(name, version, status, kind="secrets"):
     labels = {"owner": "helm", "name": name, "version": str(version), "status": status}
     s.must("POST", CORE + kind, {"metadata": {"name": f"sh.helm.release.v1.{name}.v{version}", "labels": labels}})
@@ -96,17 +100,23 @@ s.until("the newer definition is applied once the other is removed", lambda: fie
 s.becomes("the chart is downgraded", "Synced", s.push({"older/crds/b.yaml": documents(crd("scales", SMALL))}), "older")
 check(fields_of("scales") == LARGE, "and its own CRD keeps its fields")
 add_object("scales", size="large")
-s.becomes("a version with another field", "SharedObject", s.push({"older/crds/b.yaml": documents(crd("scales", OTHER))}), "older")
-check(fields_of("scales") == LARGE, "does not drop the one that an object uses")
+refused = s.becomes("a version with another field", "DryRunFailed", s.push({"older/crds/b.yaml": documents(crd("scales", OTHER))}), "older")
+check(fields_of("scales") == LARGE and "Scale default/one" in refused["message"], "names the object that would lose a value")
 sh(*s.command("apply", "--server-side", "--force-conflicts", "-f", "-"), input=json.dumps(crd("scales", OTHER)))
 s.becomes("until it is applied with kubectl", "Synced", name="older")
-s.becomes("a version that drops no value", "Synced", s.push({"older/crds/b.yaml": documents(crd("scales", ["name", "shape", "size"]))}), "older")
-check(fields_of("scales") == ["name", "shape", "size"], "is applied")
+SCALES, SHAPED = "/apis/example.com/v1/namespaces/default/scales/", ["name", "shape"]
+s.becomes("the chart gets an object", "Synced", s.push({"older/templates/own.yaml": documents(scale("own", color="red"))}), "older")
+s.patch(SCALES + "one", {"spec": {"color": "blue"}})
+renamed = s.push({"older/crds/b.yaml": documents(crd("scales", SHAPED)), "older/templates/own.yaml": documents(scale("own", shape="round"))})
+s.becomes("and renames the field", "DryRunFailed", renamed, "older")
+s.patch(SCALES + "one", {"spec": {"color": None}})
+s.becomes("which is applied once only the chart's own object has used it", "Synced", renamed, "older")
+check(fields_of("scales") == SHAPED and s.get(SCALES + "own")["spec"] == {"shape": "round"}, "together with that object")
 free = crd("racks", LARGE)
 free["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["x-kubernetes-preserve-unknown-fields"] = True
 s.must("POST", CRDS, free)
 add_object("racks", height="2")
-s.becomes("a free-form value is kept too", "SharedObject", s.push({"older/crds/b.yaml": documents(crd("racks", LARGE))}), "older")
+s.becomes("a free-form value is kept too", "SharedObject", s.push({"older/crds/c.yaml": documents(crd("racks", LARGE))}), "older")
 install("undone", rollback=True)
 failing = job("check", "Failed", {"helm.sh/hook": "post-upgrade"})
 s.becomes("an upgrade with a larger CRD fails", "RolledBack", s.push({"undone/a.yaml": documents(crd("carts", LARGE), failing)}), "undone")

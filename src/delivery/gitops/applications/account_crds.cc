@@ -1,0 +1,67 @@
+// Decides when an Application leaves a CRD as it is, because objects would lose the fields that the CRD loses.
+#include "delivery/gitops/applications/account.h"
+#include "delivery/gitops/applications/crd_fields.h"
+#include "kube/api/apply/merge.h"
+
+namespace skerry::gitops {
+namespace {
+
+// Removes the values that an Application has set. False if it has set them in another version than this one.
+bool remove_applied_values(Json& object, const api::Object& stored, const api::Resource& row) {
+  for (const api::ManagedEntry& entry : api::read_managed(stored.managed_fields())) {
+    if (entry.manager.name != kFieldManager) continue;
+    if (entry.manager.api_version != row.gvr().api_version()) return false;
+    api::remove_fields(api::MergeType(*row.schema), object, fields_of_entry(entry));
+  }
+  return true;
+}
+
+}  // namespace
+
+Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item, const Json& live) const {
+  if (item.is_bundled || !lacks_fields_of(live, item.object())) return Comparison::kUncontested;
+  // Otherwise an object that uses a missing field is refused, which reports itself.
+  return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
+}
+
+Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Item& item, const Json& live) const {
+  const std::optional<Comparison::Contest> writes, reported = Comparison::kSpared;
+  const Json crd = item.object(), previous = owns(live) && !rolls_back_ ? previous_(item.id) : Json();
+  const bool is_changed = !previous.is_null() && previous != crd;
+  // A change in the Source may remove fields. A chart's crds/ is no such request, because Helm never updates it.
+  if (is_changed && !item.is_bundled) return writes;
+  // The API server refuses to drop a stored version, which the rollback then reports.
+  if (rolls_back_ && lacks_stored_version_of(crd, live)) return writes;
+  if (lacks_fields_of(crd, live)) {
+    if (!lacks_fields_of(live, crd)) return item.is_bundled ? Comparison::kUncontested : reported;
+    const bool is_undone = rollback_ != Rollback::kNotRunning && owns(live);
+    if (item.is_bundled && !is_changed && !is_undone) return reported;
+  }
+  const std::string loser = TRY(object_that_loses_value(crd, live));
+  if (loser.empty()) return writes;
+  if (!is_changed) return reported;
+  // The rest of the chart may need the new fields.
+  return Error(Reason::kInvalid,
+               "it would drop a value of " + loser + "; remove the value, or apply the CRD with kubectl");
+}
+
+Result<std::string> Account::object_that_loses_value(const Json& crd, const Json& live) const {
+  for (const Json& version : json::list_of(json::find(live, "spec"), "versions")) {
+    const std::string name = json::str(version, "name");
+    const Json &schema = schema_of_version(crd, name), &live_schema = schema_of_version(live, name);
+    const api::ResourcePtr row =
+        context_.catalog.find(json::str(live, {"spec", "group"}), name, json::str(live, {"spec", "names", "plural"}));
+    if (!row || schema.is_null() || !may_drop_values_of(schema, live_schema)) continue;
+    const api::List objects = TRY(context_.client.list(row->gvr()));
+    for (const api::ObjectPtr& stored : objects.items) {
+      Json object = stored->json();
+      const ObjectId id = ObjectId::of(object);
+      const bool is_applied_again = rollback_ == Rollback::kWithOthers || (owns(object) && has_entry_for(id));
+      if (is_applied_again && !remove_applied_values(object, *stored, *row)) continue;
+      if (loses_value(std::move(object), schema, live_schema)) return id.text();
+    }
+  }
+  return std::string();
+}
+
+}  // namespace skerry::gitops
