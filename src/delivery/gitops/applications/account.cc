@@ -132,6 +132,11 @@ bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
          json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
 }
 
+bool has_entry_for(const Json& application, const ObjectId& id) {
+  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
+                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
+}
+
 Json patch_operation(const char* name, const std::string& path, Json value) {
   return {{"op", name}, {"path", path}, {"value", std::move(value)}};
 }
@@ -151,7 +156,7 @@ bool owner_may_let_go(const Error& error) {
 }
 
 Account::Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
-                 std::set<std::string>& agreeing, Previous previous)
+                 std::set<std::string>& agreeing, Previous previous, RollsBack rolls_back)
     : context_(context),
       interests_(interests),
       siblings_(siblings),
@@ -161,7 +166,8 @@ Account::Account(client::AddOnContext& context, Interests& interests, Siblings& 
       name_(api::account_of_application(self_.ns, application)),
       agreeing_(agreeing),
       agreed_before_(std::exchange(agreeing, {})),
-      previous_(std::move(previous)) {}
+      previous_(std::move(previous)),
+      other_rolls_back_(std::move(rolls_back)) {}
 
 Status Account::sign_in() {
   if (!name_.empty()) {
@@ -258,10 +264,6 @@ bool Account::serves(const ObjectId& id) const {
 bool Account::owns(const Json& live) const {
   return annotation_in(live, kApplicationMark) == key_ || was_applied_by_flux(live, application_);
 }
-bool Account::has_entry_for(const ObjectId& id) const {
-  return std::ranges::any_of(json::list_of(json::find(application_, "status"), "objects"),
-                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
-}
 bool Account::is_itself(const ObjectId& id) const { return id.key() == self_.key(); }
 
 Status Account::check_claim(const Json& live) {
@@ -284,8 +286,11 @@ Status Account::check_claim(const Json& live) {
   return {};
 }
 
-void Account::use_release(const Release& release, const std::string& occasion, Json rewritten, Rollback rollback) {
-  rollback_ = rollback;
+void Account::use_release(const Release& release, const std::string& occasion, Json rewritten, bool is_undoing) {
+  is_undoing_ = is_undoing;
+  keys_.clear();
+  if (std::ranges::any_of(release.items, &ObjectId::is_crd, &Release::Item::id))
+    for (const Release::Item& item : release.items) keys_.insert(canonical(item.id).key());
   rewritten_ = std::move(rewritten);
   rolls_back_ = occasion == "rollback";
   autoscaled_.clear();
@@ -378,12 +383,11 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (mend && creates) out.live = TRY(apply(with_extended_ttl(item.object()), secretive));
     return out;
   }
-  const bool is_crd = item.id.is("apiextensions.k8s.io", "CustomResourceDefinition");
   if (Status free = check_claim(out.live); !free) {
     // Many may need it; the first one says how it is.
     if (!free.error().is(Reason::kAlreadyExists)) return free.error();
-    const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(item.id);
-    if (is_crd && !is_moving) out.contest = contest_about_shared_crd(item, out.live);
+    const bool is_moving = owner_may_let_go(free.error()) && !has_entry_for(application_, item.id);
+    if (item.id.is_crd() && !is_moving) out.contest = contest_about_shared_crd(item, out.live);
     if (item.id.is_foundation()) return out;
     if (auto shared = is_moving ? std::nullopt : compare_shared(item, out.live)) return std::move(*shared);
     return free.error();
@@ -395,16 +399,16 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     agreeing_.insert(state);
     return out;
   }
-  if (is_crd && !api::is_unchanged_built_in((*stored)->meta()))
-    if (const auto spared = TRY(spare_crd(item, out.live))) {
-      out.contest = *spared;
-      return out;
-    }
 
   Json wanted = item.object();
   if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
   if (owns(out.live) && is_ignored_whole(wanted, rules)) return out;
   const api::ManagedEntries owners = api::read_managed((*stored)->managed_fields());
+  if (item.id.is_crd() && !api::is_unchanged_built_in((*stored)->meta()))
+    if (const auto spared = TRY(spare_crd(item, out.live, owners))) {
+      out.contest = *spared;
+      return out;
+    }
   // Earlier versions did not apply the alias.
   if (service_account_of(wanted).empty() && !service_account_of(out.live).empty() &&
       has_applied_service_account(owners))

@@ -34,8 +34,10 @@ class Account {
   // `agreeing` is kept from pass to pass: objects of which neither side has changed since are not compared again.
   // `previous` gives an object as the last healthy release had it, or null.
   using Previous = std::function<Json(const ObjectId&)>;
+  // `rolls_back` tells whether the hub or its parent is rolling another Application back.
+  using RollsBack = std::function<bool(const Json& application)>;
   Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
-          std::set<std::string>& agreeing, Previous previous);
+          std::set<std::string>& agreeing, Previous previous, RollsBack rolls_back);
 
   // Fails unless its ServiceAccount exists. Before everything but neighbour().
   Status sign_in();
@@ -47,10 +49,9 @@ class Account {
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
   std::string ignored_fields() const;  // so far, for a message
-  // Whether the steps of a rollback are running, and whether other Applications roll back too.
-  enum class Rollback { kNotRunning, kAlone, kWithOthers };
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
-  void use_release(const Release& release, const std::string& occasion, Json rewritten, Rollback rollback);
+  // `is_undoing`: the steps of a rollback are running.
+  void use_release(const Release& release, const std::string& occasion, Json rewritten, bool is_undoing);
 
   Result<Json> get(const ObjectId& id);             // null if there is none, or no such kind
   Result<api::ObjectPtr> read(const ObjectId& id);  // with its field managers
@@ -102,10 +103,11 @@ class Account {
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
   // Empty if the CRD may be written. Invalid if the release must not be applied without it.
-  Result<std::optional<Comparison::Contest>> spare_crd(const Release::Item& item, const Json& live) const;
+  Result<std::optional<Comparison::Contest>> spare_crd(const Release::Item& item, const Json& live,
+                                                       const api::ManagedEntries& owners) const;
   // Its name, or an empty string. Values that are about to be applied again do not count.
   Result<std::string> object_that_loses_value(const Json& crd, const Json& live) const;
-  bool has_entry_for(const ObjectId& id) const;  // in the Application's status
+  bool is_applied_again(const Json& object) const;
   Json ignore_rules_for(const Release::Item& item) const;
   // `must_be_active`: a ScaledObject that is refused does not count.
   bool is_autoscaled(const ObjectId& id, bool must_be_active = false);
@@ -119,10 +121,12 @@ class Account {
   std::set<std::string>& agreeing_;
   const std::set<std::string> agreed_before_;
   const Previous previous_;
+  const RollsBack other_rolls_back_;
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
   bool rolls_back_ = false;  // It stays true after the last step.
-  Rollback rollback_ = Rollback::kNotRunning;
+  bool is_undoing_ = false;
+  std::set<std::string> keys_;  // of the release's objects, if it has a CRD
   Json rewritten_;
   std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;

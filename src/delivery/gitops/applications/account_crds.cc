@@ -1,4 +1,6 @@
 // Decides when an Application leaves a CRD as it is, because objects would lose the fields that the CRD loses.
+#include <algorithm>
+
 #include "delivery/gitops/applications/account.h"
 #include "delivery/gitops/applications/crd_fields.h"
 #include "kube/api/apply/merge.h"
@@ -16,6 +18,12 @@ bool remove_applied_values(Json& object, const api::Object& stored, const api::R
   return true;
 }
 
+bool has_other_author(const api::ManagedEntries& owners) {
+  return std::ranges::any_of(owners, [](const api::ManagedEntry& entry) {
+    return entry.manager.name != kFieldManager && entry.fields.contains("\"f:versions\"");
+  });
+}
+
 }  // namespace
 
 Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item, const Json& live) const {
@@ -24,7 +32,8 @@ Comparison::Contest Account::contest_about_shared_crd(const Release::Item& item,
   return ignores_unknown_fields_ ? Comparison::kShared : Comparison::kSharedWithoutLoss;
 }
 
-Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Item& item, const Json& live) const {
+Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Item& item, const Json& live,
+                                                              const api::ManagedEntries& owners) const {
   const std::optional<Comparison::Contest> writes, reported = Comparison::kSpared;
   const Json crd = item.object(), previous = owns(live) && !rolls_back_ ? previous_(item.id) : Json();
   const bool is_changed = !previous.is_null() && previous != crd;
@@ -34,8 +43,8 @@ Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Ite
   if (rolls_back_ && lacks_stored_version_of(crd, live)) return writes;
   if (lacks_fields_of(crd, live)) {
     if (!lacks_fields_of(live, crd)) return item.is_bundled ? Comparison::kUncontested : reported;
-    const bool is_undone = rollback_ != Rollback::kNotRunning && owns(live);
-    if (item.is_bundled && !is_changed && !is_undone) return reported;
+    const bool replaces_own = owns(live) && (is_changed || is_undoing_ || !has_other_author(owners));
+    if (item.is_bundled && !replaces_own) return reported;
   }
   const std::string loser = TRY(object_that_loses_value(crd, live));
   if (loser.empty()) return writes;
@@ -43,6 +52,14 @@ Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Ite
   // The rest of the chart may need the new fields.
   return Error(Reason::kInvalid,
                "it would drop a value of " + loser + "; remove the value, or apply the CRD with kubectl");
+}
+
+bool Account::is_applied_again(const Json& object) const {
+  if (owns(object)) return keys_.contains(ObjectId::of(object).key());
+  const auto [ns, name] = api::split_key(annotation_in(object, kApplicationMark));
+  if (!is_undoing_ || name.empty()) return false;
+  const Result<api::ObjectPtr> owner = context_.client.get(applications_gvr(), ns, name);
+  return owner && other_rolls_back_((*owner)->json());
 }
 
 Result<std::string> Account::object_that_loses_value(const Json& crd, const Json& live) const {
@@ -56,8 +73,7 @@ Result<std::string> Account::object_that_loses_value(const Json& crd, const Json
     for (const api::ObjectPtr& stored : objects.items) {
       Json object = stored->json();
       const ObjectId id = ObjectId::of(object);
-      const bool is_applied_again = rollback_ == Rollback::kWithOthers || (owns(object) && has_entry_for(id));
-      if (is_applied_again && !remove_applied_values(object, *stored, *row)) continue;
+      if (is_applied_again(object) && !remove_applied_values(object, *stored, *row)) continue;
       if (loses_value(std::move(object), schema, live_schema)) return id.text();
     }
   }

@@ -31,6 +31,7 @@ struct ObjectId {
 
   bool is(std::string_view group, std::string_view of_kind) const;
   bool holds_only_values() const { return is("", "ConfigMap") || is("", "Secret"); }
+  bool is_crd() const { return is("apiextensions.k8s.io", "CustomResourceDefinition"); }
   // A Namespace or a CustomResourceDefinition: others need it to exist.
   bool is_foundation() const;
   std::string key() const;   // the same in all versions

@@ -51,8 +51,12 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       request_(unhandled_sync_request(application_)),
       asked_(!request_.empty() && !request_.starts_with(kSyncRecheck)),
       siblings_(shared.context.client, shared.sources, shared.releases, shared.translator, ObjectId::of(application_)),
-      account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
-               [this](const ObjectId& id) { return previous_object(id); }),
+      account_(
+          shared.context, shared.interests, siblings_, application_, memory.agreeing,
+          [this](const ObjectId& id) { return previous_object(id); },
+          [this](const Json& other) {
+            return parents_.hub_rolls_back(other) || parents_.parent_rolls_back(other).value_or(false);
+          }),
       parents_(account_, shared.sources, shared.translator),
       status_(json::object_or_empty(json::find(application_, "status"))),
       saved_status_(status_),

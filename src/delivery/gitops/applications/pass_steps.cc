@@ -56,12 +56,10 @@ std::vector<ReleaseStep> ApplicationPass::current_steps() const {
 Status ApplicationPass::walk() {
   if (TRY(yields_to_restore())) return {};
   const std::vector<ReleaseStep> steps = current_steps();
-  Account::Rollback rollback = Account::Rollback::kNotRunning;
-  if (record_.is_rolling_back() && record_.step < steps.size())
-    rollback = hub_rolls_back() || parent_rolls_back() ? Account::Rollback::kWithOthers : Account::Rollback::kAlone;
-  account_.use_release(*current_, record_.occasion, record_.rewritten, rollback);
+  const bool is_undoing = record_.is_rolling_back() && record_.step < steps.size();
+  account_.use_release(*current_, record_.occasion, record_.rewritten, is_undoing);
   if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
-  else if (rollback != Account::Rollback::kNotRunning) roll_back_admission();
+  else if (is_undoing) roll_back_admission();
   if (!findings_.suspended && record_.is_rolling_back()) roll_back_hooks();
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {

@@ -148,8 +148,7 @@ Rehearsal rehearse(Account& account, const Json& application, const Release& rel
                    Json rewritten) {
   Rehearsal out;
   Rehearser rehearser(account, application, release);
-  account.use_release(release, occasion, std::move(rewritten),
-                      occasion == "rollback" ? Account::Rollback::kWithOthers : Account::Rollback::kNotRunning);
+  account.use_release(release, occasion, std::move(rewritten), occasion == "rollback");
   const ToolRules rules = rules_of(application);
   bool is_prepared = false;
   for (const ReleaseStep& step : steps_of(release, occasion, rules)) {

@@ -156,13 +156,10 @@ void add_wave_steps(const Release& release, bool with_hooks, std::vector<Release
 
 // For a release that commit 7a9bd3d9 has stored. Its chart's description names only the objects of templates.
 void mark_bundled_crds(Release& release) {
-  const auto is_crd = [](const Release::Item& item) {
-    return item.id.is("apiextensions.k8s.io", "CustomResourceDefinition");
-  };
-  if (release.helm.name.empty() || std::ranges::none_of(release.items, is_crd)) return;
+  if (release.helm.name.empty() || std::ranges::none_of(release.items, &ObjectId::is_crd, &Release::Item::id)) return;
   const Json described = json::parse_json(release.helm.description).value_or(Json());
   for (Release::Item& item : release.items)
-    item.is_bundled = is_crd(item) && !json::find(described, "sources").contains(item.id.kind + "/" + item.id.name);
+    item.is_bundled = item.id.is_crd() && !json::find(described, "sources").contains(item.id.kind + "/" + item.id.name);
 }
 
 }  // namespace
