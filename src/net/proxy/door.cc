@@ -22,7 +22,7 @@ namespace {
 constexpr uint32_t kEveryEdge = EPOLLIN | EPOLLOUT | EPOLLET;
 constexpr int kStepsInOneTurn = 16;
 constexpr seconds kBackendAnswersWithin{3};
-constexpr seconds kPoliciesKnowPodWithin{3}, kCheckPoliciesEvery{1};
+constexpr seconds kPoliciesKnowPodWithin{3}, kCheckPoliciesEvery{1}, kDrainsWithin{30};
 
 bool has_received_fin(int socket) {
   pollfd event{socket, POLLRDHUP, 0};
@@ -92,10 +92,14 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   }
   void on_deadline() override {
     if (!connected_) return try_again();
+    refuse_from_ = is_allowed() ? MonoTime::max() : std::min(refuse_from_, loop_.now() + kDrainsWithin);
     // The policies forget a pod that has exited. What it had sent in full is still delivered.
-    const bool is_draining = (down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
-                             (up_ != Flow::kEnded && has_received_fin(client_.get()));
-    if (is_draining || is_allowed()) return loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
+    const auto is_draining = [&] {
+      return loop_.now() < refuse_from_ && ((down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
+                                            (up_ != Flow::kEnded && has_received_fin(client_.get())));
+    };
+    if (refuse_from_ == MonoTime::max() || is_draining())
+      return loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
     if (down_ == Flow::kEnded) drop(client_, false);
     if (up_ == Flow::kEnded) drop(backend_, false);
     end(true);
