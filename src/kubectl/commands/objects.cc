@@ -24,6 +24,12 @@ Query list_query(const ListOptions& o) {
   return q;
 }
 
+// Without a name, the request would be about every object of the kind.
+Status require_name(std::string_view name) {
+  if (name.empty()) return Error(Reason::kUnknown, "resource name may not be empty");
+  return {};
+}
+
 }  // namespace
 
 Error list_error(Error error, const Mapping& mapping, const std::string& label_selector,
@@ -89,8 +95,10 @@ Result<Json> Objects::list(const Mapping& mapping, std::string_view ns, const Li
   return all;
 }
 
-Result<Json> Objects::create(const Mapping& mapping, std::string_view ns, const Json& object,
-                             const WriteOptions& options) {
+Result<Json> Objects::create(const Mapping& mapping, std::string_view ns, Json object, const WriteOptions& options) {
+  // An exported manifest has it, and the server would refuse that.
+  if (options.subresource.empty() && json::find(object, "metadata").is_object())
+    object["metadata"].erase("resourceVersion");
   std::string name = options.subresource.empty() ? "" : json::str(object, {"metadata", "name"});
   return rest_.json({.method = "POST",
                      .path = mapping.path(ns, name, options.subresource),
@@ -100,6 +108,7 @@ Result<Json> Objects::create(const Mapping& mapping, std::string_view ns, const 
 
 Result<Json> Objects::replace(const Mapping& mapping, std::string_view ns, std::string_view name, const Json& object,
                               const WriteOptions& options) {
+  TRY(require_name(name));
   return rest_.json({.method = "PUT",
                      .path = mapping.path(ns, name, options.subresource),
                      .query = write_query(options),
@@ -108,6 +117,7 @@ Result<Json> Objects::replace(const Mapping& mapping, std::string_view ns, std::
 
 Result<Json> Objects::patch(const Mapping& mapping, std::string_view ns, std::string_view name, PatchKind kind,
                             const std::string& patch, const WriteOptions& options, bool force) {
+  TRY(require_name(name));
   RestRequest request{.method = "PATCH",
                       .path = mapping.path(ns, name, options.subresource),
                       .query = write_query(options),
@@ -119,6 +129,7 @@ Result<Json> Objects::patch(const Mapping& mapping, std::string_view ns, std::st
 
 Result<Json> Objects::remove(const Mapping& mapping, std::string_view ns, std::string_view name,
                              const Json& delete_options, bool dry_run) {
+  TRY(require_name(name));
   RestRequest request{.method = "DELETE", .path = mapping.path(ns, name)};
   Json options = delete_options.is_object() ? delete_options : Json::object();
   if (dry_run) options["dryRun"] = {"All"};

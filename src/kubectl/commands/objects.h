@@ -37,8 +37,7 @@ class Objects {
                    std::string_view subresource = "");
   // The whole list (all chunks joined), as one list object. Empty `ns`: all namespaces.
   Result<Json> list(const Mapping& mapping, std::string_view ns, const ListOptions& options = {});
-  Result<Json> create(const Mapping& mapping, std::string_view ns, const Json& object,
-                      const WriteOptions& options = {});
+  Result<Json> create(const Mapping& mapping, std::string_view ns, Json object, const WriteOptions& options = {});
   Result<Json> replace(const Mapping& mapping, std::string_view ns, std::string_view name, const Json& object,
                        const WriteOptions& options = {});
   Result<Json> patch(const Mapping& mapping, std::string_view ns, std::string_view name, PatchKind kind,

@@ -73,6 +73,7 @@ class Selector {
     out_.single = sources.single;
     out_.errors = std::move(sources.errors);
     const std::string ns = TRY(namespace_or_default());
+    const auto labels = TRY(api::LabelSelector::parse(q_.label_selector));
     for (auto& source : sources.objects) {
       std::string api_version = json::str(source.object, "apiVersion"), kind = json::str(source.object, "kind");
       Item item;
@@ -110,7 +111,7 @@ class Selector {
         }
         if (!fetch(item)) continue;
       }
-      out_.items.push_back(std::move(item));
+      if (labels.matches_json(json::find(item.object, {"metadata", "labels"}))) out_.items.push_back(std::move(item));
     }
     return {};
   }
@@ -297,15 +298,6 @@ Result<std::vector<Item>> select_items(Session& session, const Selection& select
 }
 Result<std::vector<Item>> select_items(Session& session, const Wanted& wanted) {
   return select_items(session, selection_of(session), wanted);
-}
-
-Result<Selected> select_in_files(Session& session) {
-  auto selected = TRY(select(session, selection_of(session)));
-  auto labels = TRY(api::LabelSelector::parse(session.flags.text("selector")));
-  std::erase_if(selected.items, [&](const Item& item) {
-    return !labels.matches_json(json::find(item.object, {"metadata", "labels"}));
-  });
-  return selected;
 }
 
 std::vector<Flag> file_flags(std::string_view what) {

@@ -71,8 +71,6 @@ Result<Selected> select(Session& session, const Selection& selection, const Want
 Result<std::vector<Item>> select_items(Session& session, const Selection& selection, const Wanted& wanted = {});
 // The same for what the command line points at: selection_of().
 Result<std::vector<Item>> select_items(Session& session, const Wanted& wanted = {});
-// What -f and -k hold, and of that what has the labels that --selector asks for.
-Result<Selected> select_in_files(Session& session);
 
 // The standard flags: --filename/-f, --kustomize/-k, --recursive/-R; `what` completes "identifying the resource to
 // ...".

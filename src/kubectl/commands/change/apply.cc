@@ -58,7 +58,7 @@ class Apply {
 
   Result<int> run() {
     TRY(check());
-    auto selected = TRY(select_in_files(s_));
+    auto selected = TRY(select(s_, selection_of(s_)));
     auto errors = std::move(selected.errors);
     objects_ = TRY(s_.objects());
     if (selected.items.empty() && errors.empty()) return plain_error("no objects passed to apply");

@@ -153,8 +153,11 @@ Result<ApplyResult> patch_existing(Objects& objects, const Item& item, const Jso
       TRY(objects.remove(item.mapping, item.ns, item.name, options.delete_options));
       TRY(wait_until_gone(objects, item, json::str(current, {"metadata", "uid"}), std::chrono::seconds(0)));
       auto created = objects.create(item.mapping, item.ns, modified, options.write);
-      if (!created) return explain(created.error(), patch.body, item);
-      return ApplyResult{std::move(*created), true};
+      if (created) return ApplyResult{std::move(*created), true};
+      Error refusal = created.error();
+      if (const auto restored = objects.create(item.mapping, item.ns, std::move(current), options.write); !restored)
+        refusal.message += "; the original object could not be restored either: " + restored.error().message;
+      return explain(refusal, patch.body, item);
     }
     return explain(e, patch.body, item);
   }

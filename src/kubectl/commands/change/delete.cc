@@ -37,6 +37,7 @@ Result<int> run_delete(Session& s) {
   std::string output = f.text("output");
   bool force = f.boolean("force"), all = f.boolean("all");
   Json options = TRY(delete_options_of(s));
+  if (force && !options.contains("gracePeriodSeconds")) options["gracePeriodSeconds"] = 0;
   DryRun dry_run = TRY(dry_run_of(s));
   std::vector<Item> items;
   if (f.text("raw").empty()) items = TRY(select_items(s, selection_of(s)));

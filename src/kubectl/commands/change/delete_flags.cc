@@ -41,7 +41,6 @@ Result<Json> delete_options_of(Session& s) {
     if (s.flags.changed("grace-period")) return plain_error("--now and --grace-period cannot be specified together");
     grace = 1;
   }
-  if (force && grace < 0) grace = 0;
   // Only --force asks for the end of a pod without the node's word.
   if (grace == 0 && !force) grace = 1;
   if (grace >= 0) options["gracePeriodSeconds"] = grace;

@@ -194,7 +194,7 @@ Result<int> diff(Session& s) {
   if (prunes) kinds = TRY(prune_kinds(s));
   Sides sides;
   TRY(sides.check());
-  auto selected = TRY(select_in_files(s));
+  auto selected = TRY(select(s, selection_of(s)));
   for (auto& e : selected.errors) return e;
   Visited visited;
   if (s.ns_enforced()) visited.namespaces.insert(TRY(s.ns()));

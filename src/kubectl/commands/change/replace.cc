@@ -1,4 +1,6 @@
 // kubectl replace.
+#include <algorithm>
+
 #include "kubectl/commands/change/commands.h"
 #include "kubectl/commands/change/delete_flags.h"
 #include "kubectl/commands/change/last_applied.h"
@@ -41,6 +43,7 @@ Result<int> run_replace(Session& s) {
   bool force = f.boolean("force");
   if (f.number("grace-period") >= 0 && !force) return plain_error("--grace-period must have --force specified");
   if (f.duration("timeout").count() != 0 && !force) return plain_error("--timeout must have --force specified");
+  if (force && dry_run != DryRun::kNone) return plain_error("--dry-run can not be used when --force is set");
   if (!f.text("raw").empty()) return send_raw(s, "PUT", true);
   auto printer = TRY(result_printer(s, dry_run));
   WriteOptions write = TRY(write_options_of(s));
@@ -49,9 +52,13 @@ Result<int> run_replace(Session& s) {
   auto* objects = TRY(s.objects());
   if (force) {
     Json options = TRY(delete_options_of(s));
+    // The new pod must not start while the old one may still run.
+    if (f.number("grace-period") == 0) options["gracePeriodSeconds"] = 1;
+    // Checked first, because nothing is created again once a deletion has failed.
+    if (std::ranges::contains(items, "", &Item::name)) return plain_error("resource name may not be empty");
     auto timeout = f.duration("timeout").count() ? f.duration("timeout") : std::chrono::minutes(5);
     for (auto& item : items) {
-      auto removed = objects->remove(item.mapping, item.ns, item.name, options, dry_run == DryRun::kServer);
+      auto removed = objects->remove(item.mapping, item.ns, item.name, options);
       if (!removed && removed.error().code == 404) continue;
       if (!removed) return removed.error();
       s.out << item.mapping.singular_name() << " \"" << item.name << "\" deleted"

@@ -46,7 +46,7 @@ Result<int> run_create(Session& s) {
   DryRun dry_run = TRY(dry_run_of(s));
   WriteOptions write = TRY(write_options_of(s));
   auto printer = TRY(result_printer(s, dry_run));
-  auto selected = TRY(select_in_files(s));
+  auto selected = TRY(select(s, selection_of(s)));
   for (auto& e : selected.errors) s.fail(e);
   auto* objects = TRY(s.objects());
   auto create = [&](const Item& item, Json object) -> Status {

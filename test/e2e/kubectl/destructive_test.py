@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Commands that delete or replace objects touch no more than the stock client does, and leave nothing half done."""
+import json
+import os
+
+from lib import Server, check, done, sh
+
+STOCK = [os.path.join(os.environ.get("TEST_TOOLS", "build/test-tools"), "bin/kubectl-1.36")]
+MAPS = "/api/v1/namespaces/default/configmaps"
+server = Server()
+
+
+def config_map(data=None, **metadata):
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"labels": {"app": metadata.get("name", "")}, **metadata}, "data": data or {"a": "1"}}
+
+
+def stored():
+    return {one["metadata"]["name"]: one["data"] for one in server.must("GET", MAPS + "?labelSelector=app")["items"]}
+
+
+def exported():
+    return [server.must("GET", MAPS + "/web")]
+
+
+BOTH = {"db": {"a": "1"}, "web": {"a": "1"}}
+CASES = [  # the command, its input, whether it succeeds, and what is left
+    ("delete -f -", lambda: [config_map(generateName="job-")], False, BOTH),
+    ("replace --force -f -", lambda: [config_map(generateName="job-")], False, BOTH),
+    ("delete -f - -l app=web", lambda: [config_map(name="web"), config_map(name="db")], True, {"db": {"a": "1"}}),
+    ("replace --force --dry-run=client -f -", exported, False, BOTH),
+    ("replace --force -f -", exported, True, BOTH),
+    ("apply --force -f -", lambda: [config_map({"not a key": "2"}, name="web")], False, BOTH),
+]
+for client in {"client": STOCK}, {}:
+    for command, manifests, succeeds, left in CASES:
+        server.must("DELETE", MAPS + "?labelSelector=app")
+        for name in BOTH:
+            server.must("POST", MAPS, config_map(name=name))
+        ran = sh(*server.command(*command.split(), **client), input="\n---\n".join(map(json.dumps, manifests())), check=False)
+        check((ran.returncode == 0, stored()) == (succeeds, left), f"{'stock' if client else 'built-in'} kubectl {command}: {ran.stderr.strip()[:100]}")
+done()
