@@ -1,5 +1,6 @@
 #include "kubectl/commands/objects.h"
 
+#include "kube/api/validate_names.h"
 #include "lib/base/strings.h"
 
 namespace skerry::kubectl {
@@ -27,6 +28,9 @@ Query list_query(const ListOptions& o) {
 // Without a name, the request would be about every object of the kind.
 Status require_name(std::string_view name) {
   if (name.empty()) return Error(Reason::kUnknown, "resource name may not be empty");
+  // A proxy in front of the server may resolve "..".
+  if (const std::string problem = api::path_segment_problem(name); !problem.empty())
+    return Error(Reason::kUnknown, "invalid resource name " + in_quotes(name) + ": [" + problem + "]");
   return {};
 }
 

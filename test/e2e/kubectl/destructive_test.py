@@ -30,7 +30,12 @@ CASES = [  # the command, its input, whether it succeeds, and what is left
     ("replace --force --dry-run=client -f -", exported, False, BOTH),
     ("replace --force -f -", exported, True, BOTH),
     ("apply --force -f -", lambda: [config_map({"not a key": "2"}, name="web")], False, BOTH),
+    (f"delete -i --raw {MAPS}/web", list, False, BOTH),
+    (f"create -l app=db --raw {MAPS} -f -", lambda: [config_map(name="new")], False, BOTH),
 ]
+NODE, ROLES = "/api/v1/nodes/till", "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+ROLE = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "reader"}}
+server.must("POST", "/api/v1/nodes", {"metadata": {"name": "till"}})
 for client in {"client": STOCK}, {}:
     for command, manifests, succeeds, left in CASES:
         server.must("DELETE", MAPS + "?labelSelector=app")
@@ -38,4 +43,15 @@ for client in {"client": STOCK}, {}:
             server.must("POST", MAPS, config_map(name=name))
         ran = sh(*server.command(*command.split(), **client), input="\n---\n".join(map(json.dumps, manifests())), check=False)
         check((ran.returncode == 0, stored()) == (succeeds, left), f"{'stock' if client else 'built-in'} kubectl {command}: {ran.stderr.strip()[:100]}")
+    for command in "drain till --force false", "taint nodes till own=x:NoExecute typo-":
+        ran = sh(*server.command(*command.split(), **client), check=False)
+        spec = server.must("GET", NODE)["spec"]
+        check(ran.returncode != 0 and not spec.get("unschedulable") and "own" not in [one["key"] for one in spec.get("taints", [])],
+              f"{command} changes nothing")
+    server.must("POST", ROLES, {**ROLE, "aggregationRule": {"clusterRoleSelectors": [{"matchLabels": {"none": "such"}}]}})
+    rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
+    sh(*server.command("auth", "reconcile", "--remove-extra-permissions", "-f", "-", **client), input=json.dumps({**ROLE, "rules": rules}))
+    role = server.must("GET", ROLES + "/reader")
+    check(role["rules"] == rules and "aggregationRule" not in role, "auth reconcile ends an aggregation that the file lacks")
+    server.must("DELETE", ROLES + "/reader")
 done()

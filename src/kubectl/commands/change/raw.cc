@@ -14,6 +14,8 @@ Result<int> send_raw(Session& s, std::string_view method, bool needs_body) {
   if (s.flags.has("recursive") && s.flags.boolean("recursive"))
     return plain_error("--raw and --recursive are mutually exclusive");
   if (!s.flags.text("output").empty()) return plain_error("--raw and --output are mutually exclusive");
+  if (s.flags.has("interactive") && s.flags.boolean("interactive"))
+    return plain_error("--interactive can not be used with --raw");
   RestRequest request = TRY(raw_request(method, s.flags.text("raw")));
   if (!files.empty()) request.body = TRY(read_text(files[0], s.in));
   auto* rest = TRY(s.rest());

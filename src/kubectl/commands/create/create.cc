@@ -5,6 +5,7 @@
 #include "kubectl/commands/change/commands.h"
 #include "kubectl/commands/change/edit_loop.h"
 #include "kubectl/commands/change/last_applied.h"
+#include "kubectl/commands/change/raw.h"
 #include "kubectl/commands/create/generator.h"
 #include "kubectl/commands/objects.h"
 #include "kubectl/commands/select.h"
@@ -31,11 +32,9 @@ std::vector<Flag> flags_create() {
 Result<int> run_raw(Session& s) {
   auto files = s.flags.list("filename");
   if (files.size() != 1) return usage_error("--raw can only use a single local file or stdin");
-  auto text = TRY(read_text(files[0], s.in));
-  auto* rest = TRY(s.rest());
-  auto answer = TRY(rest->send({.method = "POST", .path = s.flags.text("raw"), .body = text}));
-  s.out << answer.body;
-  return 0;
+  if (s.flags.boolean("edit")) return usage_error("--raw and --edit are mutually exclusive");
+  if (!s.flags.text("selector").empty()) return usage_error("--raw and --selector (-l) are mutually exclusive");
+  return send_raw(s, "POST", true);
 }
 
 Result<int> run_create(Session& s) {

@@ -32,7 +32,10 @@ Result<std::vector<Item>> select_nodes(Session& s) {
   q.words = s.words();
   q.words.insert(q.words.begin(), "nodes");
   q.label_selector = selector;
-  return select_items(s, q, {.fetch = true});  // none is no error, and nothing is said
+  Selected selected = TRY(select(s, q, {.fetch = true}));
+  // A word that names no node may be meant as the value of a flag, as in "--force false".
+  if (!selected.errors.empty()) return selected.errors.front();
+  return std::move(selected.items);  // none is no error, and nothing is said
 }
 
 Status cordon_nodes(Session& s, const std::vector<Item>& nodes, bool unschedulable, DryRun dry_run) {

@@ -167,7 +167,7 @@ Result<int> run_taint(Session& s) {
       s.fail(plain_error("taint \"" + t.shown() + "\" not found"));
       missing = true;
     }
-    if (missing && change.add.empty() && change.remove.size() == 1) continue;
+    if (missing) continue;
     std::string_view operation = overwritten || (!change.add.empty() && !change.remove.empty()) ? "modified"
                                  : change.add.empty()                                           ? "untainted"
                                                                                                 : "tainted";

@@ -100,7 +100,7 @@ void append(Json& list, const std::vector<Json>& more) {
 
 void plan_role(ReconcilePlan& p, const Json& expected, const Json& existing, bool remove_extra) {
   if (merge_metadata(p.object, expected)) p.operation = Operation::kUpdate;
-  if (expected.contains("aggregationRule")) {
+  if (json::find(expected, "aggregationRule").is_object()) {
     // The rules come from other roles; only what selects them is reconciled.
     const Json& have = json::find(existing, {"aggregationRule", "clusterRoleSelectors"});
     const Json& want = json::find(expected, {"aggregationRule", "clusterRoleSelectors"});
@@ -119,6 +119,8 @@ void plan_role(ReconcilePlan& p, const Json& expected, const Json& existing, boo
     if (!missing.empty() || (remove_extra && extra)) p.operation = Operation::kUpdate;
     return;
   }
+  // Otherwise the server would put the aggregated rules back.
+  if (p.object.erase("aggregationRule") > 0) p.operation = Operation::kUpdate;
   const Json& have = json::find(existing, "rules");
   const Json& want = json::find(expected, "rules");
   p.missing_rules = uncovered_rules(have, want);

@@ -55,7 +55,8 @@ Status wait_for_size(Objects& objects, const Item& item, int64_t replicas, std::
   }
 }
 
-Status scale_one(Session& s, Objects& objects, const Item& item, DryRun dry_run) {
+// Conflict if the object changes after its preconditions were checked.
+Status write_scale(Session& s, Objects& objects, const Item& item, DryRun dry_run) {
   int64_t replicas = s.flags.number("replicas"), current = s.flags.number("current-replicas");
   std::string version = s.flags.text("resource-version");
   if (current >= 0 || !version.empty()) {
@@ -66,13 +67,23 @@ Status scale_one(Session& s, Objects& objects, const Item& item, DryRun dry_run)
     std::string is_version = json::str(scale, {"metadata", "resourceVersion"});
     if (!version.empty() && is_version != version)
       return plain_error("Expected resource version to be " + version + ", was " + is_version);
+    version = is_version;
   }
   Json patch = {{"spec", {{"replicas", replicas}}}};
   if (!version.empty()) patch["metadata"]["resourceVersion"] = version;
   TRY(objects.patch(item.mapping, item.ns, item.name, PatchKind::kMerge, json::dump(patch),
                     {.dry_run = dry_run == DryRun::kServer, .subresource = "scale"}));
+  return {};
+}
+
+Status scale_one(Session& s, Objects& objects, const Item& item, DryRun dry_run) {
+  constexpr int kMostTries = 20;
+  Status written = write_scale(s, objects, item, dry_run);
+  for (int tries = 1; !written && written.error().is(Reason::kConflict) && tries < kMostTries; ++tries)
+    written = write_scale(s, objects, item, dry_run);
+  TRY(std::move(written));
   if (auto timeout = s.flags.duration("timeout"); timeout.count() > 0 && dry_run == DryRun::kNone)
-    TRY(wait_for_size(objects, item, replicas, timeout));
+    TRY(wait_for_size(objects, item, s.flags.number("replicas"), timeout));
   return {};
 }
 
