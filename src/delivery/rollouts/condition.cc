@@ -109,10 +109,10 @@ Result<bool> holds(std::string_view condition, Json result) {
   const cel::Program program = TRY(compile_condition(condition));
   make_floating(result);
   cel::Evaluation evaluation({.cost = 100'000, .steps = 1'000'000, .memory = 1 << 20});
+  evaluation.allow_nan_comparisons();
   const cel::Value variable = cel::Value::json(evaluation, result, nullptr);
   const cel::Value value = program.run(evaluation, {&variable, 1});
   if (value.is(cel::Kind::kBool)) return value.is_true();
-  if (value.is_error() && value.text().starts_with("NaN")) return false;  // it is neither less nor more than anything
   return invalid("condition " + in_quotes(condition) + ": " +
                  std::string(value.is_error() ? value.text() : "neither true nor false"));
 }

@@ -48,6 +48,7 @@ TEST_CASE("analysis: what Prometheus answers") {
   CHECK(judge({}, odd).value == "[NaN,+Inf]");
   CHECK(judged("result[0] >= 0.95", "", odd) == "Failed");
   CHECK(judged("result[0] >= 0.95", "result[0] < 0.95", odd) == "Inconclusive");
+  CHECK(judged("", "!(result[0] >= 0.95)", odd) == "Failed");
   CHECK(judged("isNaN(result[0]) && isInf(result[1]) && !isNaN(result[1]) && !isInf(1)", "", odd) == "Successful");
   CHECK(*client::prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"2.5"]}})") == 2.5);
   CHECK(client::prometheus_result(R"({"status":"error","error":"parse error"})").error().message == "parse error");

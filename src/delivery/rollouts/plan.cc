@@ -39,6 +39,8 @@ class Planner {
   bool has_had_time_to_measure(const Json& run);
   bool weigh_by_pods(int64_t percent);
   bool weigh_by_route(const Stage& stage);
+  int64_t pods_for(int64_t weight) const;
+  bool waits_for_stable_pods(int64_t stable_pods, int64_t borne);
   void take_step(size_t index, bool settled);
   void blue_green();
   bool preview();
@@ -170,7 +172,8 @@ bool Planner::has_had_time_to_measure(const Json& run) {
   int64_t window_s = 0;  // The built-in provider first collects requests for that long.
   for (const Json& one : results)
     window_s = std::max(window_s, parse_int(json::str(one, {"metadata", kWindowSeconds})).value_or(0));
-  const int64_t left = window_s + kFirstMeasurementWait - seen_.age("background", json::str(run, "startedAt"));
+  const int64_t waited_s = std::min(seen_.age("background", json::str(run, "startedAt")), seen_.running_s);
+  const int64_t left = window_s + kFirstMeasurementWait - waited_s;
   if (left > 0) plan_.look_again(left);
   return left <= 0;
 }
@@ -204,15 +207,34 @@ bool Planner::weigh_by_pods(int64_t percent) {
          std::ranges::all_of(sizes, [](auto& size) { return size.now == size.wanted; });
 }
 
+int64_t Planner::pods_for(int64_t weight) const {
+  const int64_t whole = whole_weight(strategy_), pods = (replicas_ * weight + whole - 1) / whole;
+  return pods == 0 ? 0 : std::max(pods, std::min(replicas_, json::integer(strategy_, "minPodsPerReplicaSet")));
+}
+
+// With dynamicStableScale, the stable version gets requests back only as its pods become available. A canary that is
+// given up shrinks with its weight, because there may be no room for both. `borne` is the weight that it keeps.
+bool Planner::waits_for_stable_pods(int64_t stable_pods, int64_t borne) {
+  if (!json::boolean(strategy_, "dynamicStableScale") || borne >= seen_.weight || carries(*stable_, stable_pods))
+    return false;
+  const int64_t whole = whole_weight(strategy_);
+  const int64_t stable_weight =
+      whole * std::min(stable_->available, stable_->replicas) / std::max<int64_t>(replicas_, 1);
+  plan_.route.weight = std::clamp(whole - stable_weight, borne, seen_.weight);
+  for (const Version& canary : seen_.versions) {
+    const bool is_given_up = &canary != &latest_ || (is("abort") && !strategy_.contains("abortScaleDownDelaySeconds"));
+    if (&canary != stable_ && selects("canaryService", canary) && is_given_up && seen_.unconfirmed.empty())
+      resize(canary, std::min(canary.replicas, pods_for(seen_.weight)));
+  }
+  return true;
+}
+
 bool Planner::weigh_by_route(const Stage& stage) {
   const int64_t whole = whole_weight(strategy_), weight = stage.route.weight;
-  const auto pods_for = [&](int64_t part) {
-    const int64_t pods = (replicas_ * part + whole - 1) / whole;
-    return pods == 0 ? 0 : std::max(pods, std::min(replicas_, json::integer(strategy_, "minPodsPerReplicaSet")));
-  };
   retire_others({"stableService", "canaryService"});
   if (!updating()) {
     resize(latest_, replicas_);
+    if (!selects("canaryService", latest_) && waits_for_stable_pods(replicas_, 0)) return false;  // after a revert
     // The canary's way stays open until the other one leads to the same pods.
     if (!selects("stableService", latest_) || !carries(latest_, 1)) plan_.route.weight = seen_.weight;
     if (!status_.contains("stableRS") ? !carries(latest_, replicas_) : replicas_ > 0 && !carries(latest_, 1))
@@ -231,14 +253,18 @@ bool Planner::weigh_by_route(const Stage& stage) {
     stable_pods = seen_.is_pending ? std::clamp(stable_->replicas, stable_pods, replicas_) : replicas_;
   resize(*stable_, stable_pods);
   select("stableService", *stable_);
-  if (dynamic && borne < seen_.weight && !carries(*stable_, stable_pods)) {
-    plan_.route.weight = seen_.weight;
+  if (waits_for_stable_pods(stable_pods, borne)) {
+    // The stable version may be unable to start pods. A full promotion replaces the last canary without them.
+    if (is("promoteFull") && !is("abort")) {
+      resize(latest_, replicas_);
+      if (carries(latest_, replicas_)) select("canaryService", latest_);
+    }
     return false;
   }
 
   int64_t pods = json::integer(stage.scale, "replicas", pods_for(json::integer(stage.scale, "weight", weight)));
   if (pods == 0 && (weight > 0 || !stage.route.header.is_null() || !stage.route.mirror.is_null())) pods = pods_for(1);
-  if (!is("abort")) resize(latest_, frozen() ? std::min(pods, latest_.replicas) : pods);
+  if (!is("abort")) resize(latest_, frozen() ? std::min(pods, std::max(latest_.replicas, pods_for(borne))) : pods);
   // A full promotion switches the stable Service in the end, so it needs no working route.
   const bool ready = !is("abort") && carries(latest_, pods) && (seen_.unconfirmed.empty() || is("promoteFull"));
   const bool skips_routes = is("promoteFull") && !seen_.unconfirmed.empty() && !seen_.is_pending;

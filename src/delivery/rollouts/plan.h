@@ -31,6 +31,7 @@ struct Observed {
   std::map<std::string, Json> runs;  // by name, the status of each of its AnalysisRuns
   std::string now;
   Age age;
+  int64_t running_s = INT64_MAX;  // since the controller started. Nothing was measured before that.
 };
 
 struct WantedRun {

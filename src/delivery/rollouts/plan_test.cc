@@ -122,6 +122,10 @@ TEST_CASE("rollouts: a background analysis measures the canary before it is prom
     CHECK(w.wait() == "Healthy b=2 c>b");
   }
   SUBCASE("it has no result in a minute") { CHECK(w.wait(60) == "Healthy b=2 c>b"); }
+  SUBCASE("the time for which the server was down does not count") {
+    w.seen.running_s = 1;
+    CHECK(w.wait(300) == "Progressing b=2 c>b");
+  }
   SUBCASE("it keeps failing without a limit") {
     w.seen.spec["progressDeadlineAbort"] = true;
     w.seen.runs.at("web-b-2")["metricResults"][0]["count"] = 1;
@@ -248,6 +252,35 @@ TEST_CASE("rollouts: a canary by routes") {
     CHECK(w.order(Order::kAbort) == "Degraded a=4 b=2 c>b s>a 50%");
     w.broken = "";
     CHECK(w.wait() == "Degraded a=4 b=2 c>a s>a");
+  }
+  SUBCASE("grows with its weight while it is paused") {
+    w.seen.spec["paused"] = true;
+    w.seen.spec["replicas"] = 8;
+    CHECK(w.wait() == "Paused a=8 b=4 c>b s>a 50%");
+  }
+}
+
+TEST_CASE("rollouts: a stable version that has shrunk gets requests back as its pods come") {
+  World w("replicas: 10, strategy: {canary: {" + kRouted +
+          "dynamicStableScale: true, steps: [{setWeight: 90}, {pause: {}}]}}");
+  REQUIRE(w.deploy("b") == "Paused a=1 b=9 c>b s>a 90%");
+  w.broken = "a";
+  SUBCASE("after a revert") {
+    CHECK(w.deploy("a") == "Progressing b=9 a=10 c>b s>a 90%");
+    CHECK(w.wait(60) == "Progressing b=9 a=10 c>b s>a 90%");
+    w.broken = "";
+    w.wait();
+    CHECK(w.wait(30) == "Healthy a=10 c>a s>a");
+  }
+  SUBCASE("after an abort, for which the canary makes room") {
+    CHECK(w.order(Order::kAbort) == "Degraded a=10 b=9 c>b s>a 90%");
+    w.seen.versions.front().available = 4;
+    CHECK(w.wait() == "Degraded a=10 b=6 c>b s>a 60%");
+  }
+  SUBCASE("unless a correction is promoted in full") {
+    CHECK(w.deploy("x") == "Progressing a=10 b=9 c>b s>a 90%");
+    w.order(Order::kPromoteFully);
+    CHECK(w.wait(30) == "Healthy x=10 c>x s>x");
   }
 }
 

@@ -190,6 +190,7 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   seen.status = json::find(rollout, "status");
   seen.now = format_rfc3339(context_.clock.now());
   seen.age = stamps_.of(object.key());
+  seen.running_s = (context_.clock.mono() - started_) / seconds(1);
   api::ObjectPtr workload;
   if (seen.spec.contains("workloadRef")) {
     if (!json::find(seen.spec, {"template", "spec", "containers"}).empty())

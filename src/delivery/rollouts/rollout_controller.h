@@ -38,6 +38,7 @@ class RolloutController final : client::Reconciler {
   void tell(const api::Object& rollout, const std::vector<Event>& events);
 
   client::AddOnContext& context_;
+  const MonoTime started_ = context_.clock.mono();
   client::Client& client_;
   client::EventRecorder& events_;
   Stamps stamps_;

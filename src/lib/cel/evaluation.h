@@ -42,6 +42,9 @@ class Evaluation {
   uint64_t cost() const { return cost_; }
   uint64_t steps() const { return steps_; }
   Authorizer* authorizer() const { return authorizer_; }
+  // In CEL, an ordering comparison with NaN is an error. From now on it is false, as in IEEE 754.
+  void allow_nan_comparisons() { allows_nan_comparisons_ = true; }
+  bool allows_nan_comparisons() const { return allows_nan_comparisons_; }
 
   void charge(uint64_t cost) {
     cost_ = cost > UINT64_MAX - cost_ ? UINT64_MAX : cost_ + cost;
@@ -98,6 +101,7 @@ class Evaluation {
 
   const Limits limits_;
   Authorizer* const authorizer_;
+  bool allows_nan_comparisons_ = false;
   uint64_t cost_ = 0, steps_ = 0;
   size_t used_ = 0;  // in blocks
   std::deque<std::pair<std::string, Regex>> regexes_;

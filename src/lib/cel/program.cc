@@ -315,6 +315,7 @@ class Program::Runner {
     std::optional<int> result = compare(e_, a, b);
     if (!result) {
       bool numbers = a.is_number() && b.is_number();
+      if (numbers && e_.allows_nan_comparisons()) return Value::boolean(false);
       return numbers ? Value::error("NaN values cannot be ordered") : no_overload();
     }
     return Value::boolean(op == Op::kLess        ? *result < 0
