@@ -314,6 +314,7 @@ class BackupCommand {
   }
 
   Status restore(const std::string& name) {
+    TRY(options_.check_not_empty("namespace"));
     backup::BackupOptions chosen = settings(options_.text("namespace"));
     chosen.keep_intact = options_.flag("keep-intact");
     chosen.replaces_volumes = options_.flag("replace-volumes");

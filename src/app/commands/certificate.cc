@@ -79,6 +79,7 @@ Status keep_copy_of(const std::string& tls) {
 Result<bool> rotate_on_server(const Options& options, const Layout& layout, const std::string& tls,
                               auth::Rotation rotation) {
   const std::string pending = tls + "/" + auth::kPendingFile, given = options.text("path");
+  TRY(options.check_not_empty("path"));
   TRY(check_not_restoring(layout));
   if (os::exists(pending))
     return Error(Reason::kConflict, "a rotation is already pending: restart skerry first, or delete " + pending);

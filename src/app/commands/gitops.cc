@@ -224,6 +224,8 @@ Status execute_gitops(const Options& options) {
   if (verb != "status" && verb != "diff" && verb != "sync" && verb != "suspend" && verb != "resume" &&
       (verb != "adopt" || words.size() > 1))
     return wrong_arguments("gitops", options.rest());
+  if (words.size() == 2 && words[1].empty() && verb != "status" && verb != "diff")
+    return Error(Reason::kBadRequest, "the name of the Application is empty");
   GitopsCommand command(options, TRY(own_server(options, layout_of(options))));
   TRY(command.select(words.size() == 2 ? words[1] : ""));
   Status done = verb == "status"  ? command.status()

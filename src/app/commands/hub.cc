@@ -33,6 +33,7 @@ class HubCommand {
         words_(options.rest().begin() + 1, options.rest().end()) {}
 
   Status run() {
+    if (verb_ != "sites" && verb_ != "status") TRY(options_.check_not_empty("selector"));
     const bool names_sites = !words_.empty() || !options_.text("selector").empty();
     const Status done = verb_ == "token"    ? tokens()
                         : verb_ == "sites"  ? show_sites()

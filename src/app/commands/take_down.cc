@@ -42,20 +42,21 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kDescribing[] = {"data-dir", "run-dir", "instance", "config"};
+constexpr std::string_view kDescribing[] = {"data-dir", "d", "run-dir", "instance", "config", "c"};
 
 // The words without --service and its value.
 Result<Args> take_service(const Args& args, std::vector<std::string>& names) {
   Args rest;
   for (size_t i = 0; i < args.size(); ++i) {
-    if (args[i] == "--service") {
-      if (++i == args.size()) return Error(Reason::kBadRequest, "--service needs a value");
-      names.push_back(args[i]);
-    } else if (starts_with(args[i], "--service=")) {
-      names.push_back(args[i].substr(10));
-    } else {
+    if (args[i] != "--service" && !starts_with(args[i], "--service=")) {
       rest.push_back(args[i]);
+      continue;
     }
+    std::string list;
+    if (args[i] != "--service") list = args[i].substr(args[i].find('=') + 1);
+    else if (++i < args.size()) list = args[i];
+    for (const std::string_view name : split(list, ',')) names.emplace_back(name);
+    if (list.empty() || std::ranges::contains(names, "")) return Error(Reason::kBadRequest, "--service needs a value");
   }
   return rest;
 }
@@ -72,12 +73,25 @@ Result<Options> check_flags(Args args) {
 bool describes_one(const Args& args, const std::map<std::string, std::string>& environment) {
   for (const char* variable : {"SKERRY_DATA_DIR", "SKERRY_RUN_DIR", "SKERRY_INSTANCE", "SKERRY_CONFIG_FILE"})
     if (environment.contains(variable)) return true;
-  for (const std::string& a : args) {
-    if (a == "-d" || starts_with(a, "-d=") || a == "-c" || starts_with(a, "-c=")) return true;
-    for (const char* name : kDescribing)
-      if (a == std::string("--") + name || starts_with(a, std::string("--") + name + "=")) return true;
-  }
-  return false;
+  return std::ranges::any_of(args, [](std::string_view word) {
+    if (!word.starts_with('-')) return false;
+    word.remove_prefix(word.starts_with("--") ? 2 : 1);
+    return std::ranges::contains(kDescribing, word.substr(0, word.find('=')));
+  });
+}
+
+// A target that flags describe, or whose service has no file, has the default for each setting that is left out. Taking
+// it down must not end the pods, or delete the data, of a service that is not meant.
+Status check_spares(const Layout& target, const Service& other) {
+  const Layout theirs = salvage(other).layout;
+  const char* shared = target.data_dir == theirs.data_dir   ? "data directory"
+                       : target.run_dir == theirs.run_dir   ? "run directory"
+                       : target.instance == theirs.instance ? "instance name"
+                                                            : nullptr;
+  if (shared == nullptr) return {};
+  return Error(Reason::kBadRequest, std::string("that would also affect the service ") + other.name +
+                                        ", which has the same " + shared + ". To act on that service, use --service " +
+                                        other.name);
 }
 
 // Does the process see the files that we see?
@@ -153,7 +167,7 @@ bool wants_help(const Args& args) {
 Result<Targets> find_targets(const Args& all_args) {
   std::vector<std::string> names;
   const Args args = TRY(take_service(all_args, names));
-  TRY(check_flags(args));
+  const Options flags = TRY(check_flags(args));
   const auto environment = process_environment();
   std::vector<Service> services = find_services();
 
@@ -190,9 +204,24 @@ Result<Targets> find_targets(const Args& all_args) {
       meant = !described;
       for (const Target& t : out.targets) meant = meant || t.settings.layout.data_dir == settings.layout.data_dir;
     }
-    if (meant) target_for(std::move(settings)).services.push_back(std::move(service));
-    else out.others.push_back(std::move(service));
+    if (!meant) {
+      out.others.push_back(std::move(service));
+      continue;
+    }
+    Target& target = target_for(settings);
+    const Layout &assumed = target.settings.layout, &actual = settings.layout;
+    const bool has_other_instance = assumed.instance != actual.instance,
+               has_other_run_dir = assumed.run_dir != actual.run_dir;
+    if ((has_other_instance && flags.given("instance")) || (has_other_run_dir && flags.given("run-dir")))
+      return Error(Reason::kBadRequest,
+                   actual.data_dir + " belongs to the service " + service.name +
+                       ", which has another instance name or run directory. Choose a service with --service");
+    if (has_other_instance || has_other_run_dir) target.settings = std::move(settings);
+    target.services.push_back(std::move(service));
   }
+  for (const Target& target : out.targets)
+    if (std::ranges::all_of(target.services, &std::string::empty, &Service::file))
+      for (const Service& other : out.others) TRY(check_spares(target.settings.layout, other));
   return out;
 }
 

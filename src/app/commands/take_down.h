@@ -27,7 +27,7 @@ struct Targets {
 
 // Which instances the words of the command mean: --service NAME names one; --data-dir, --run-dir, --instance or
 // --config (or their variables) describe one; with neither, it is all that are installed here, and the one of the
-// configuration. BadRequest for what no server would take as flags, or a service that is not there.
+// configuration. BadRequest for what no server would take as flags, or if another service would be affected.
 Result<Targets> find_targets(const Args& args);
 bool wants_help(const Args& args);
 

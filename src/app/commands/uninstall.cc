@@ -342,6 +342,8 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
       std::cout << "kept " << target.settings.layout.data_dir << ": it holds " << foreign << std::endl;
       continue;
     }
+    // A mistyped directory may have entries with the same names as Skerry's.
+    const bool has_own_data = !target.services.empty() || was_used_by_skerry(target.settings.layout.data_dir);
     Options options(all_options());
     const bool has_options = load_target_options(options, target, args).has_value();
     const auto evidence =
@@ -359,7 +361,9 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (!is_clone && is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
-    complaints.add(remove_data(target.settings, evidence, remove));
+    if (has_own_data) complaints.add(remove_data(target.settings, evidence, remove));
+    else if (os::exists(layout.data_dir))
+      std::cout << "kept " << layout.data_dir << ": Skerry has not used it" << std::endl;
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);
   }

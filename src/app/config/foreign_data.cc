@@ -1,6 +1,7 @@
 #include "app/config/foreign_data.h"
 
 #include <algorithm>
+#include <array>
 #include <vector>
 
 #include "app/config/k3s_files.h"
@@ -16,11 +17,14 @@ bool may_be_own(const std::string& entry) {
 
 }  // namespace
 
+bool was_used_by_skerry(const std::string& data_dir) {
+  return std::ranges::any_of(std::array{"/lock", "/images/lock", "/server/tls", "/agent/node-password"},
+                             [&](const char* own) { return os::exists(data_dir + own); });
+}
+
 std::string foreign_data_in(const std::string& data_dir) {
   if (holds_k3s_data(data_dir)) return "k3s's data";
-  // Any of these shows that Skerry has used the directory.
-  for (const char* own : {"/lock", "/images/lock", "/server/tls", "/agent/node-password"})
-    if (os::exists(data_dir + own)) return "";
+  if (was_used_by_skerry(data_dir)) return "";
   for (const std::string name : {"containers", "images"}) {
     const auto entries = os::list_directory(data_dir + "/" + name).value_or(std::vector<std::string>());
     if (!std::ranges::all_of(entries, may_be_own)) return "other files in its directory " + name;

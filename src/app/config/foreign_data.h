@@ -7,6 +7,7 @@
 
 namespace skerry::app {
 
+bool was_used_by_skerry(const std::string& data_dir);
 // What the directory holds, such as "k3s's data". Empty if Skerry may use it.
 std::string foreign_data_in(const std::string& data_dir);
 Status check_no_foreign_data(const std::string& data_dir);

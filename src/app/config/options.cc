@@ -200,6 +200,8 @@ Result<Options::Flags> Options::parse_flags(std::vector<std::string> args) {
       value = std::string(a.substr(eq + 1));
     } else if (option->type == OptionType::kBool) {
       value = "true";
+      if (i + 1 < args.size() && args[i + 1] == "false")
+        return usage(std::string(name) + " takes no separate value. Write " + std::string(name) + "=false");
       // "--cluster-init true", which k3s tolerates.
       if (i + 1 < args.size() && args[i + 1] == "true" &&
           (option->group == kK3sGroup || Options(server_options()).has(option->name)))
@@ -211,6 +213,11 @@ Result<Options::Flags> Options::parse_flags(std::vector<std::string> args) {
     flags.emplace_back(option, std::move(value));
   }
   return flags;
+}
+
+Status Options::check_not_empty(std::string_view name) const {
+  if (given(name) && text(name).empty()) return usage("--" + std::string(name) + " needs a value");
+  return {};
 }
 
 Status Options::check_flags(const std::vector<std::string>& args) {

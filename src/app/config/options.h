@@ -79,7 +79,9 @@ class Options {
   size_t count(std::string_view name) const;  // At most INT32_MAX, so that it does not wrap on 32-bit ARM.
   std::chrono::milliseconds duration(std::string_view name) const;  // of one that takes "DURATION"
   std::vector<std::string> list(std::string_view name) const;
-  bool given(std::string_view name) const;                                 // by any source but the default
+  bool given(std::string_view name) const;  // by any source but the default
+  // For a flag without which a command acts on more, so that an unset shell variable does not pass for its absence.
+  Status check_not_empty(std::string_view name) const;
   bool has(std::string_view name) const { return find(name) != nullptr; }  // does this command know it?
   // Where its value comes from, for messages: "/etc/skerry/config.yaml:3", "SKERRY_TOKEN", "--token"; "" for the
   // default.

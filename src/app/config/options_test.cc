@@ -310,3 +310,17 @@ TEST_CASE("options: files are forgiven where a command asks for it, and what is 
   CHECK(o.source("run-dir") == config + ":2");
   CHECK(!Options(app::all_options()).load({"--config", config}, {}));
 }
+
+TEST_CASE("options: a slip does not turn a switch on, or pass for a flag that was left out") {
+  const std::vector<app::Option> table = {{"force", 0, app::OptionType::kBool, "false", "General", ""},
+                                          {"selector", 'l', app::OptionType::kString, "", "General", ""}};
+  const Status separate = Options(table).load({"--force", "false"}, {});
+  REQUIRE_FALSE(separate);
+  CHECK(separate.error().message.contains("--force=false"));
+  Options options(table), without(table);
+  REQUIRE(options.load({"--force=false", "-l", ""}, {}));
+  CHECK_FALSE(options.flag("force"));
+  CHECK_FALSE(options.check_not_empty("selector"));
+  REQUIRE(without.load({}, {}));
+  CHECK(without.check_not_empty("selector"));
+}

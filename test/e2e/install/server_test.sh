@@ -153,6 +153,14 @@ same "$work/before.kernel" "$work/killed.kernel" "killall"
 [ -e "$root/var/lib/skerry/server/state.db" ] || fail "killall removed data"
 out=$(on m skerry-killall.sh 2>&1) || fail "killall again: $out"
 
+step "uninstall spares the service unless it is named"
+for slip in --service=lab --service= --instance=lab "-data-dir /var/lib/lab"; do
+  # shellcheck disable=SC2086
+  out=$(on m skerry uninstall $slip 2>&1) && fail "uninstall $slip: $out"
+  says "service"
+  [ -e "$root/var/lib/skerry/server" ] || fail "uninstall $slip deleted the data"
+done
+
 step "uninstall does not delete what is mounted below its data"
 mkdir -p "$root/var/lib/skerry/agent/images/mine" "$root/root/mine"
 echo precious >"$root/root/mine/file"

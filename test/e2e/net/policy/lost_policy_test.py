@@ -15,8 +15,11 @@ def mirror():
 
 
 def stored(collection):
-    with mirror() as rows:
+    if not Path(till.data, "agent/mirror.db").exists():
+        return 0
+    with contextlib.suppress(sqlite3.OperationalError), mirror() as rows:  # The node may still be creating it.
         return rows.execute("SELECT count(*) FROM object WHERE collection = ?", [collection]).fetchone()[0]
+    return 0
 
 
 def starts(name):

@@ -131,6 +131,10 @@ for number, (file, found) in enumerate((("containers/shop/orders", "directory co
     check(found in sh(SKERRY, "snapshot", "restore", "latest", *flags, check=False).stderr, "also for a restore")
     sh(SKERRY, "killall", *flags)
     check(found in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "and killall and uninstall leave it alone")
+(theirs := pathlib.Path(TOP, "mistyped/server/orders")).parent.mkdir(parents=True)
+theirs.touch()
+flags[1] = TOP + "/mistyped"
+check("Skerry has not used it" in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "uninstall deletes nothing in a mistyped directory")
 sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
 listed = Server(net=False, data=TOP + "/listed")
 check(listed.alive(), "the directories that `skerry images` has created are not another program's")
