@@ -19,6 +19,8 @@ namespace {
 constexpr const char* kStandardDiskName = "disk.img";
 constexpr const char* kRawDiskName = "disk.raw";
 constexpr const char* kUnfinishedDiskName = ".disk.img.new";
+constexpr const char* kDiskInUse =
+    "another machine or an import is using it. A Deployment needs one replica and the strategy Recreate";
 constexpr size_t kCopyBufferSize = 256 << 10;
 // Without this, a cgroup v1 can run out of memory before the copy's dirty pages are written.
 constexpr off_t kBytesBetweenSyncs = 32 << 20;
@@ -63,9 +65,13 @@ Result<OpenDisk> open_disk_file(const DiskVolume& volume, const std::string& nam
   const auto is_disk = [&] { return S_ISREG(st.st_mode) || (S_ISBLK(st.st_mode) && name.empty()); };
   if (!is_disk()) return Error(Reason::kInvalid, path + " is not a regular file");
   // Another container may replace the file meanwhile, so it is opened within the volume and checked again.
-  const int flags = (read_only ? O_RDONLY : O_RDWR) | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+  // Each container has its own node for a device, so QEMU's locks do not keep a second machine out.
+  const int exclusive = S_ISBLK(st.st_mode) && !read_only ? O_EXCL : 0;
+  const int flags = (read_only ? O_RDONLY : O_RDWR) | exclusive | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
   Result<os::Fd> opened = name.empty() ? os::Fd(open(path.c_str(), flags)) : os::open_in_root(volume.path, name, flags);
   if (!opened) return opened.error();
+  if (!*opened && errno == EBUSY)
+    return Error(Reason::kConflict, std::string("the device is mounted, or ") + kDiskInUse);
   if (!*opened) return errno_error("open " + path, errno);
   OpenDisk disk;
   disk.fd = std::move(*opened);
@@ -85,6 +91,8 @@ Result<OpenDisk> open_disk_file(const DiskVolume& volume, const std::string& nam
 }
 
 Status create_disk(const DiskVolume& volume, const char* name, const std::function<Status(int fd)>& fill) {
+  if (os::exists(volume.path + "/" + kImportDraftName))
+    return Error(Reason::kInvalid, "an import into it has not finished. Run skerry vm import again");
   const std::string unfinished = volume.path + "/" + kUnfinishedDiskName, path = volume.path + "/" + name;
   const os::Fd file(open(unfinished.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666));
   if (!file) return errno_error("create " + path, errno);
@@ -131,8 +139,7 @@ Result<os::Fd> lock_volume(const DiskVolume& volume) {
   os::Fd directory(open(volume.path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory || flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
   if (errno != EWOULDBLOCK) return os::Fd();
-  return Error(Reason::kConflict,
-               "another machine or an import is using it. A Deployment needs one replica and the strategy Recreate");
+  return Error(Reason::kConflict, kDiskInUse);
 }
 
 uint64_t disk_size_for(const DiskVolume& volume, int disk) {

@@ -12,6 +12,9 @@
 
 namespace skerry::vm {
 
+// What an import writes to. The name is fixed, so that the next import removes what a power failure has left.
+inline constexpr char kImportDraftName[] = ".disk.img.import";
+
 struct OpenDisk {
   os::Fd fd;
   DiskFile file;
@@ -22,7 +25,7 @@ struct OpenDisk {
 Result<std::optional<OpenDisk>> open_disk(const DiskVolume& volume);
 
 // Keeps other machines and imports out of a volume's directory while the result is open. The result is not open if the
-// volume is a file or cannot be locked; QEMU's own locks still apply then.
+// volume is a file or cannot be locked; QEMU's own locks apply then. A device is opened exclusively by open_disk().
 Result<os::Fd> lock_volume(const DiskVolume& volume);
 
 // How large the volume's disk can be, so that the guest can fill it; 0 if the volume has no capacity. `disk` is its

@@ -76,6 +76,12 @@ TEST_CASE_FIXTURE(Volume, "disks: a blank disk stays raw, whatever the guest wri
   CHECK((*disk)->file.format == DiskFormat::kRaw);
 }
 
+TEST_CASE_FIXTURE(Volume, "disks: no blank disk takes the place of an import that a power failure has ended") {
+  create(kImportDraftName, "half");
+  CHECK_FALSE(create_blank_disk(volume));
+  CHECK_FALSE(os::exists(path("disk.raw")));
+}
+
 TEST_CASE_FIXTURE(Volume, "disks: the copy of a raw image stays raw too") {
   const Volume image;
   image.create("disk.img", "raw");

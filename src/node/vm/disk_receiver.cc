@@ -15,6 +15,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
+#include "node/vm/disk_files.h"
 #include "node/vm/disk_format.h"
 #include "node/vm/disk_transfer.h"
 
@@ -22,8 +23,6 @@ namespace skerry::vm {
 namespace {
 
 constexpr const char* kImportedName = "disk.img";
-// The name is fixed, so that the next import removes what a power failure has left.
-constexpr const char* kImportDraftName = ".disk.img.import";
 // Syncing this often keeps the page cache small and the sender's progress true.
 constexpr uint64_t kImportSyncBytes = 32 << 20;
 

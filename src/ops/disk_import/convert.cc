@@ -14,8 +14,16 @@ namespace {
 
 constexpr size_t kLargestImageInfo = 16 << 20;
 
+// QEMU before version 10 takes the size of most VHDs from their geometry, which leaves out the end of the disk.
+std::string image_argument(const std::string& path, const std::string& format) {
+  if (format != "vpc") return path;
+  return "json:" + json::dump(json::object_of("driver", format, "force_size_calc", "current_size", "file",
+                                              json::object_of("driver", "file", "filename", path)));
+}
+
 Result<Json> image_info(const std::string& path, const std::string& format) {
-  const std::vector<std::string> argv = {"qemu-img", "info", "--output=json", "-f", format, path};
+  const std::vector<std::string> argv = {"qemu-img", "info", "--output=json",
+                                         "-f",       format, image_argument(path, format)};
   const auto program = TRY(HelperProgram::start(argv, -1));
   for (std::string text; text.size() < kLargestImageInfo;) {
     const auto output = TRY(program->read());
@@ -66,7 +74,8 @@ std::string file_at(const Json& info, const std::string& path, int64_t offset) {
 // qemu-img converts a truncated vmdk, vdi or qcow image without an error, with zeros for what is missing. Its map is
 // an array of flat objects, and may be too large to hold.
 Status check_is_complete(const Json& info, const std::string& path, const std::string& format, Progress& progress) {
-  const std::vector<std::string> argv = {"qemu-img", "map", "--output=json", "-f", format, path};
+  const std::vector<std::string> argv = {"qemu-img", "map",  "--output=json",
+                                         "-f",       format, image_argument(path, format)};
   const auto program = TRY(HelperProgram::start(argv, -1));
   for (std::string text;;) {
     TRY(progress.advance(0));
@@ -110,8 +119,15 @@ Status convert_to_qcow2(const std::string& path, const std::string& format, int 
   const auto size = static_cast<uint64_t>(json::integer(info, "virtual-size"));
   progress.begin("Converting", size);
   TRY(check_is_complete(info, path, format, progress));
-  const std::vector<std::string> argv = {
-      "qemu-img", "convert", "-p", "-f", format, "-O", "qcow2", path, path_for_qemu_img(output)};
+  const std::vector<std::string> argv = {"qemu-img",
+                                         "convert",
+                                         "-p",
+                                         "-f",
+                                         format,
+                                         "-O",
+                                         "qcow2",
+                                         image_argument(path, format),
+                                         path_for_qemu_img(output)};
   const auto program = TRY(HelperProgram::start(argv, -1));
   for (int64_t percent = 0;;) {
     TRY(progress.advance(size / 100 * percent));

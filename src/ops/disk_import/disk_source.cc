@@ -112,6 +112,7 @@ Status DiskSource::open_file() {
 }
 
 Status DiskSource::use_file(os::Fd file) {
+  if (file_) TRY(check_unchanged(size_));  // The new file was made from it.
   file_ = std::move(file);
   compression_ = Compression::kNone;
   const off_t end = ::lseek(file_.get(), 0, SEEK_END);
@@ -162,9 +163,13 @@ Status DiskSource::read_extents(const TakeExtent& take) const {
   uint64_t size = size_;
   if (compression_ == Compression::kNone) TRY(read_plain(take));
   else size = TRY(read_compressed(take));
+  return check_unchanged(size);
+}
+
+Status DiskSource::check_unchanged(uint64_t size_read) const {
   struct stat now {};
   if (::fstat(file_.get(), &now) != 0) return errno_error(path_, errno);
-  if (size != size_ || now.st_size != opened_.st_size || now.st_mtim.tv_sec != opened_.st_mtim.tv_sec ||
+  if (size_read != size_ || now.st_size != opened_.st_size || now.st_mtim.tv_sec != opened_.st_mtim.tv_sec ||
       now.st_mtim.tv_nsec != opened_.st_mtim.tv_nsec)
     return Error(Reason::kConflict, path_ + " changed while it was read. Stop the program that writes to it");
   return {};

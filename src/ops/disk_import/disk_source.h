@@ -37,6 +37,7 @@ class DiskSource {
   Status prepare(const std::string& scratch_directory, Progress& progress);
   Status open_file();
   Status use_file(os::Fd file);
+  Status check_unchanged(uint64_t size_read) const;
   Status measure_compressed(Progress& progress);
   Status unpack(os::Fd scratch, Progress& progress);
   Result<uint64_t> read_compressed(const TakeExtent& take) const;

@@ -213,6 +213,33 @@ TEST_CASE_FIXTURE(ImportFixture, "disk import: an image that QEMU has open for w
   sh(": >checked");
 }
 
+TEST_CASE_FIXTURE(ImportFixture, "disk import: a VHD keeps the end that its geometry leaves out") {
+  sh("qemu-img convert -O vpc -o subformat=fixed,force_size disk.raw azure.vhd");
+  std::string image = os::read_file(files / "azure.vhd", 16 << 20).value();
+  const size_t footer = image.size() - 512;
+  image.replace(footer + 28, 4, std::string("wa\0\0", 4));        // the creator
+  image.replace(footer + 56, 4, std::string("\0\xf0\4\x11", 4));  // 240 cylinders, 4 heads, 17 sectors
+  image.replace(footer + 64, 4, 4, '\0');
+  uint32_t sum = 0;
+  for (const unsigned char byte : std::string_view(image).substr(footer)) sum += byte;
+  for (size_t i = 0; i < 4; ++i) image[footer + 64 + i] = static_cast<char>(~sum >> (24 - 8 * i));
+  REQUIRE(os::write_file_atomic(files / "azure.vhd", image));
+  REQUIRE(import("azure.vhd") == "");
+  CHECK(sh("qemu-img info volume/disk.img").contains("(8388608 bytes)"));
+}
+
+TEST_CASE_FIXTURE(ImportFixture, "disk import: an image that changes while it is converted is refused") {
+  sh("qemu-img convert -O vdi disk.raw disk.vdi");
+  // A stand-in for qemu-img that writes to the image first, as its running guest would.
+  sh("mkdir bin; printf '#!/bin/sh\\necho more >>%s/disk.vdi\\nexec %s \"$@\"\\n' \"$PWD\" \"$(command -v qemu-img)\" "
+     ">bin/qemu-img; chmod +x bin/qemu-img");
+  const std::string path = std::getenv("PATH");
+  setenv("PATH", (files / "bin" + ":" + path).c_str(), 1);
+  const std::string refusal = import("disk.vdi");
+  setenv("PATH", path.c_str(), 1);
+  CHECK(refusal.contains("changed while it was read"));
+}
+
 TEST_CASE_FIXTURE(ImportFixture, "disk import: a file that changes after it was checked is refused") {
   const DiskSource source = DiskSource::open(files / "disk.raw", files / "scratch", progress).value();
   sh("echo more >>disk.raw");

@@ -31,6 +31,10 @@ server.must("POST", PODS, machine)
 
 address = guests.wait_ready(server, "till")
 check(guests.run(address, "head -c 9 /dev/sr0") == "on the CD", "an ISO image is a CD")
+second = machine | {"metadata": machine["metadata"] | {"name": "second"}, "spec": machine["spec"] | {"restartPolicy": "Never"}}
+server.must("POST", PODS, second)
+server.until("a second machine does not get the device", lambda: "another machine" in str(server.must("GET", "/api/v1/events")))
+server.must("DELETE", PODS + "/second")
 guests.run(address, "echo receipt >/disk/kept")
 server.must("DELETE", PODS + "/till")
 server.until("the machine is deleted", lambda: server.admin("GET", PODS + "/till")[0] == 404)
