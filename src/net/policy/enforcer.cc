@@ -138,18 +138,21 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   MeshFeed& mesh() override { return mesh_; }
 
-  std::optional<bool> allows_relayed(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
+  std::optional<bool> allows_relayed(const IpAddress& client, const IpAddress& server, uint16_t port,
+                                     bool is_open) const override {
     auto inward = inward_.lock();
     if (!*inward) return active_ ? std::nullopt : std::optional(true);
     const Inward& known = **inward;
+    const auto allows = [&](Direction direction, const IpAddress& pod, const IpAddress& peer) {
+      const auto filter = known.filters[direction].find(pod);
+      return filter == known.filters[direction].end() || pod == peer || filter->second->allows(peer, kTcp + port);
+    };
     const bool is_node = std::ranges::count(known.node, client) > 0;
-    const auto egress = known.filters[kOut].find(client);
-    if (egress != known.filters[kOut].end() && client != server && !egress->second->allows(server, kTcp + port))
-      return false;
     if (known.authorizing_elsewhere.contains(server)) return is_node;
-    const auto filter = known.filters[kIn].find(server);
-    return filter == known.filters[kIn].end() || client == server || (is_node && !known.mesh_pods.contains(server)) ||
-           filter->second->allows(client, kTcp + port);
+    if ((!is_node || known.mesh_pods.contains(server)) && !allows(kIn, server, client)) return false;
+    if (allows(kOut, client, server)) return true;
+    // The client's rules may not know a pod yet that has just started.
+    return is_open ? std::optional(false) : std::nullopt;
   }
 
  private:

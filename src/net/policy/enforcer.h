@@ -54,8 +54,9 @@ class Enforcer {
   virtual MeshFeed& mesh() = 0;
 
   // For who passes a TCP connection on from this node, and so past the rules of its pods. Never waits for long.
-  // It is empty while the policies are not known yet.
-  virtual std::optional<bool> allows_relayed(const IpAddress& client, const IpAddress& server, uint16_t port) const = 0;
+  // It is empty if the caller should ask again shortly.
+  virtual std::optional<bool> allows_relayed(const IpAddress& client, const IpAddress& server, uint16_t port,
+                                             bool is_open) const = 0;
 };
 
 }  // namespace skerry::policy

@@ -92,7 +92,7 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   }
   void on_deadline() override {
     if (!connected_) return try_again();
-    refuse_from_ = is_allowed() ? MonoTime::max() : std::min(refuse_from_, loop_.now() + kDrainsWithin);
+    refuse_from_ = is_allowed().value_or(true) ? MonoTime::max() : std::min(refuse_from_, loop_.now() + kDrainsWithin);
     // The policies forget a pod that has exited. What it had sent in full is still delivered.
     const auto is_draining = [&] {
       return loop_.now() < refuse_from_ && ((down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
@@ -106,7 +106,9 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   }
   void on_stop() override { end(true); }
 
-  bool is_allowed() const { return !door_->p_.may_reach || door_->p_.may_reach(from_, chosen_, connected_); }
+  std::optional<bool> is_allowed() const {
+    return door_->p_.may_reach ? door_->p_.may_reach(from_, chosen_, connected_) : true;
+  }
 
   void try_backend() {
     const auto& backends = door_->backends_;
@@ -114,9 +116,9 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     const MonoTime refuse_from = std::exchange(refuse_from_, MonoTime::max());
     if (backends.empty()) return loop_.set_deadline(*this, due_);
     chosen_ = backends[turn_++ % backends.size()];
-    if (!is_allowed()) {  // The client's policies may not know a pod yet that has just started.
+    if (const std::optional<bool> allowed = is_allowed(); !allowed.value_or(false)) {
       refuse_from_ = std::min(refuse_from, loop_.now() + kPoliciesKnowPodWithin);
-      return loop_.now() < refuse_from_ ? try_again() : end(true);
+      return !allowed.has_value() && loop_.now() < refuse_from_ ? try_again() : end(true);
     }
     const os::SocketAddress address(chosen_.ip, chosen_.port);
     os::Fd fd = door_socket(address.family());

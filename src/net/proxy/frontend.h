@@ -78,7 +78,7 @@ struct EndpointCount {
 EndpointCount count_endpoints(const std::vector<Json>& slices, const IpAddress& family, const std::string& node);
 
 // Whether network policies would let `client` connect to `backend`. They let the node itself, and so its relay.
-// While they are not known yet, only a connection that `is_open` is allowed.
-using MayReach = std::function<bool(const IpAddress& client, const Backend& backend, bool is_open)>;
+// It is empty if that is not known yet.
+using MayReach = std::function<std::optional<bool>(const IpAddress& client, const Backend& backend, bool is_open)>;
 
 }  // namespace skerry::proxy

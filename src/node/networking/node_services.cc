@@ -207,7 +207,7 @@ Result<std::unique_ptr<proxy::Proxy>> NodeServices::create_proxy() {
   options.pin_dir = settings_.layout.pin_dir();
   options.mode = settings_.proxy_mode;
   options.may_reach = [&policies = policies_](const IpAddress& client, const proxy::Backend& to, bool is_open) {
-    return policies.allows_relayed(client, to.ip, to.port).value_or(is_open);
+    return policies.allows_relayed(client, to.ip, to.port, is_open);
   };
   options.report_fault = [this](const std::string& fault) { *rules_fault_.lock() = fault; };
   options.state_dir = settings_.state_dir();

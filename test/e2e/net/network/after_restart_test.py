@@ -54,20 +54,17 @@ s.start()
 start(s, "later")  # The node has written its rules by now.
 s.until("also after a restart at which the pod's ConfigMap is gone", is_served)
 
-with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:  # Nobody else may write its table while it runs.
-    print(f"add table bridge skerry{s.instance}-policy {{ flags owner; }}", file=owner.stdin, flush=True)
-    s.until("another program holds the table of the policies", lambda: "-policy" in subprocess.getoutput("nft list tables bridge"))
-    s.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies", {"metadata": {"name": "deny"}, "spec": {"podSelector": {}}})
-    s.until("the Node reports that they are not enforced", lambda: "network policies are not enforced" in network_fault())
-s.until("until they are", lambda: not network_fault())
-
 local = s.must("POST", CORE + "services", {"metadata": {"name": "local"}, "spec": {
     "type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 81}]}})["spec"]["healthCheckNodePort"]
 s.until("the proxy tells load balancers that it is healthy", lambda: is_proxy_healthy(local))
-with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
+with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:  # Nobody else may write its tables while it runs.
     table = f"table inet skerry{s.instance}-services"
     print(f"delete {table}; add {table} {{ flags owner; }}", file=owner.stdin, flush=True)
-    s.until("the Node reports that the rules for Services cannot be written", lambda: "rules for Services" in network_fault())
-    s.until("and load balancers learn of it", lambda: is_proxy_healthy(local) is False)
+    print(f"add table bridge skerry{s.instance}-policy {{ flags owner; }}", file=owner.stdin, flush=True)
+    s.until("another program holds the tables", lambda: "-policy" in subprocess.getoutput("nft list tables bridge"))
+    s.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies", {"metadata": {"name": "deny"}, "spec": {"podSelector": {}}})
+    s.until("the Node reports that policies are not enforced", lambda: "network policies are not enforced" in network_fault())
+    s.until("and that the rules for Services cannot be written", lambda: "rules for Services" in network_fault())
+    s.until("load balancers learn of it", lambda: is_proxy_healthy(local) is False)
 s.until("until they are written", lambda: not network_fault() and is_proxy_healthy(local))
 done()
