@@ -73,11 +73,8 @@ Result<Options> check_flags(Args args) {
 bool describes_one(const Args& args, const std::map<std::string, std::string>& environment) {
   for (const char* variable : {"SKERRY_DATA_DIR", "SKERRY_RUN_DIR", "SKERRY_INSTANCE", "SKERRY_CONFIG_FILE"})
     if (environment.contains(variable)) return true;
-  return std::ranges::any_of(args, [](std::string_view word) {
-    if (!word.starts_with('-')) return false;
-    word.remove_prefix(word.starts_with("--") ? 2 : 1);
-    return std::ranges::contains(kDescribing, word.substr(0, word.find('=')));
-  });
+  return std::ranges::any_of(
+      args, [](std::string_view word) { return std::ranges::contains(kDescribing, name_of_flag(word)); });
 }
 
 // A target that flags describe, or whose service has no file, has the default for each setting that is left out. Taking

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kMaxPart = 1 << 20;
 
 struct Wanted {
-  std::string_view name, flag, variable;
+  std::string_view name, variable;
   char letter;
   std::string fallback;
 };
@@ -65,15 +65,21 @@ std::string scan(const Wanted& w, const std::vector<std::string>& args,
   };
   for (size_t i = 0; i < args.size(); ++i) {
     const std::string& a = args[i];
-    const bool is_short = w.letter != 0 && a.size() >= 2 && a[0] == '-' && a[1] == w.letter;
-    const std::string_view flag = is_short ? std::string_view(a).substr(0, 2) : w.flag;
-    if (a == flag && i + 1 < args.size()) take(args[i + 1]);
-    else if (starts_with(a, std::string(flag) + "=")) take(a.substr(flag.size() + 1));
+    const std::string_view name = name_of_flag(a);
+    if (name.empty() || (name != w.name && name != std::string_view(&w.letter, 1))) continue;
+    if (const size_t equals = a.find('='); equals != std::string::npos) take(a.substr(equals + 1));
+    else if (i + 1 < args.size()) take(args[i + 1]);
   }
   return value;
 }
 
 }  // namespace
+
+std::string_view name_of_flag(std::string_view word) {
+  if (!word.starts_with('-')) return {};
+  word.remove_prefix(word.starts_with("--") ? 2 : 1);
+  return word.substr(0, word.find('='));
+}
 
 Salvaged salvage(const std::vector<std::string>& args, const std::map<std::string, std::string>& environment) {
   Salvaged s;
@@ -90,9 +96,7 @@ Salvaged salvage(const std::vector<std::string>& args, const std::map<std::strin
     s.complaint = loaded.error().message;
   }
   auto find = [&](std::string_view name, std::string_view variable, char letter, std::string fallback) {
-    std::string flag = "--" + std::string(name);
-    return scan({name, flag, variable, letter, std::move(fallback)}, args, environment,
-                name == "config" ? "" : s.config);
+    return scan({name, variable, letter, std::move(fallback)}, args, environment, name == "config" ? "" : s.config);
   };
   s.config = find("config", "SKERRY_CONFIG_FILE", 'c', "/etc/skerry/config.yaml");
   s.layout.data_dir = absolute_folder(find("data-dir", "SKERRY_DATA_DIR", 'd', "/var/lib/skerry"));

@@ -23,4 +23,7 @@ struct Salvaged {
 Salvaged salvage(const std::vector<std::string>& args, const std::map<std::string, std::string>& environment);
 Salvaged salvage(const Service& service);
 
+// "data-dir" for "--data-dir=DIR" and for "-data-dir". Empty if the word is no flag.
+std::string_view name_of_flag(std::string_view word);
+
 }  // namespace skerry::app
