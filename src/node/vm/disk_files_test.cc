@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(Volume, "disks: a blank disk stays raw, whatever the guest wri
 }
 
 TEST_CASE_FIXTURE(Volume, "disks: no blank disk takes the place of an import that a power failure has ended") {
-  create(kImportDraftName, "half");
+  create(kImportDraftName, "raw");
   CHECK_FALSE(create_blank_disk(volume));
   CHECK_FALSE(os::exists(path("disk.raw")));
 }

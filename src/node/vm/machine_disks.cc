@@ -66,8 +66,10 @@ class DiskOpener {
     if (disk && !(*disk ? (*disk)->file.read_only : volume.read_only)) {
       auto lock = lock_volume(volume);
       if (!lock) return about("volume at " + volume.path, lock.error());
-      if (*lock) disks_.files.push_back(std::move(*lock));
-      disk = open_disk(volume);  // The lock's last holder may have changed it.
+      if (*lock) {
+        disks_.files.push_back(std::move(*lock));
+        disk = open_disk(volume);  // The lock's last holder may have changed it.
+      }
     }
     if (disk && !*disk) {
       const Status filled = fill(volume);
