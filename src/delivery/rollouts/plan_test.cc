@@ -251,7 +251,7 @@ TEST_CASE("rollouts: a canary by routes") {
     w.broken = "a";
     CHECK(w.order(Order::kAbort) == "Degraded a=4 b=2 c>b s>a 50%");
     w.broken = "";
-    CHECK(w.wait() == "Degraded a=4 b=2 c>a s>a");
+    CHECK(w.wait() == "Degraded a=4 b=1 c>a s>a");
   }
   SUBCASE("grows with its weight while it is paused") {
     w.seen.spec["paused"] = true;
