@@ -40,7 +40,9 @@ class Planner {
   bool weigh_by_pods(int64_t percent);
   bool weigh_by_route(const Stage& stage);
   int64_t pods_for(int64_t weight) const;
+  int64_t weight_for(int64_t pods) const { return whole_weight(strategy_) * pods / std::max<int64_t>(replicas_, 1); }
   bool waits_for_stable_pods(int64_t stable_pods, int64_t borne);
+  int64_t give_up(const Version& canary, int64_t missing);
   void take_step(size_t index, bool settled);
   void blue_green();
   bool preview();
@@ -212,21 +214,30 @@ int64_t Planner::pods_for(int64_t weight) const {
   return pods == 0 ? 0 : std::max(pods, std::min(replicas_, json::integer(strategy_, "minPodsPerReplicaSet")));
 }
 
-// With dynamicStableScale, the stable version gets requests back only as its pods become available. A canary that is
-// given up shrinks with its weight, because there may be no room for both. `borne` is the weight that it keeps.
+// With dynamicStableScale, the stable version gets requests back only as its pods become available. `borne` is the
+// weight that the canary keeps.
 bool Planner::waits_for_stable_pods(int64_t stable_pods, int64_t borne) {
   if (!json::boolean(strategy_, "dynamicStableScale") || borne >= seen_.weight || carries(*stable_, stable_pods))
     return false;
-  const int64_t whole = whole_weight(strategy_);
-  const int64_t stable_weight =
-      whole * std::min(stable_->available, stable_->replicas) / std::max<int64_t>(replicas_, 1);
-  plan_.route.weight = std::clamp(whole - stable_weight, borne, seen_.weight);
-  for (const Version& canary : seen_.versions) {
-    const bool is_given_up = &canary != &latest_ || (is("abort") && !strategy_.contains("abortScaleDownDelaySeconds"));
-    if (&canary != stable_ && selects("canaryService", canary) && is_given_up && seen_.unconfirmed.empty())
-      resize(canary, std::min(canary.replicas, pods_for(seen_.weight)));
-  }
+  const int64_t serving = std::min(stable_->available, stable_->replicas);
+  int64_t weight = whole_weight(strategy_) - weight_for(serving);
+  for (const Version& canary : seen_.versions)
+    if (&canary != stable_ && selects("canaryService", canary) && (&canary != &latest_ || is("abort")) && serving > 0)
+      weight = std::min(weight, give_up(canary, replicas_ - serving));
+  plan_.route.weight = std::clamp(weight, borne, seen_.weight);
   return true;
+}
+
+// Shrinks a former canary with its weight, and returns the most that it may keep. After a while it goes one pod ahead
+// of the `missing` stable pods, because there may be no room for both.
+int64_t Planner::give_up(const Version& canary, int64_t missing) {
+  const bool keeps_pods = &canary == &latest_ && strategy_.contains("abortScaleDownDelaySeconds");
+  if (!keeps_pods && seen_.unconfirmed.empty()) resize(canary, std::min(canary.replicas, pods_for(seen_.weight)));
+  const std::string& since = planned(canary).retired = canary.retired.empty() ? seen_.now : canary.retired;
+  const int64_t left = kScaleDownDelay - seen_.age(canary.hash, since);
+  if (left > 0) plan_.look_again(left);
+  const int64_t pods = std::min(canary.available, keeps_pods || left > 0 ? missing : missing - 1);
+  return pods == missing ? seen_.weight : weight_for(pods);
 }
 
 bool Planner::weigh_by_route(const Stage& stage) {
@@ -255,7 +266,7 @@ bool Planner::weigh_by_route(const Stage& stage) {
   select("stableService", *stable_);
   if (waits_for_stable_pods(stable_pods, borne)) {
     // The stable version may be unable to start pods. A full promotion replaces the last canary without them.
-    if (is("promoteFull") && !is("abort")) {
+    if (is("promoteFull") && !is("abort") && !frozen()) {
       resize(latest_, replicas_);
       if (carries(latest_, replicas_)) select("canaryService", latest_);
     }

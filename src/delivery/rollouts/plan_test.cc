@@ -267,7 +267,9 @@ TEST_CASE("rollouts: a stable version that has shrunk gets requests back as its 
   w.broken = "a";
   SUBCASE("after a revert") {
     CHECK(w.deploy("a") == "Progressing b=9 a=10 c>b s>a 90%");
-    CHECK(w.wait(60) == "Progressing b=9 a=10 c>b s>a 90%");
+    w.least_available = 9;
+    CHECK(w.wait(30) == "Progressing b=8 a=10 c>b s>a 80%");  // The stable pods may lack room.
+    CHECK(w.wait(300) == "Progressing b=8 a=10 c>b s>a 80%");
     w.broken = "";
     w.wait();
     CHECK(w.wait(30) == "Healthy a=10 c>a s>a");
@@ -276,6 +278,11 @@ TEST_CASE("rollouts: a stable version that has shrunk gets requests back as its 
     CHECK(w.order(Order::kAbort) == "Degraded a=10 b=9 c>b s>a 90%");
     w.seen.versions.front().available = 4;
     CHECK(w.wait() == "Degraded a=10 b=6 c>b s>a 60%");
+  }
+  SUBCASE("but at once from a canary without pods") {
+    w.order(Order::kAbort);
+    w.seen.versions.back().available = 0;
+    CHECK(plan(w.seen).route.weight == 0);
   }
   SUBCASE("unless a correction is promoted in full") {
     CHECK(w.deploy("x") == "Progressing a=10 b=9 c>b s>a 90%");
