@@ -157,6 +157,8 @@ void detach_cni_networks(const Layout& layout) {
 
 }  // namespace
 
+bool Target::is_installed() const { return !std::ranges::all_of(services, &std::string::empty, &Service::file); }
+
 bool wants_help(const Args& args) {
   return std::any_of(args.begin(), args.end(), [](const std::string& a) { return a == "--help" || a == "-h"; });
 }
@@ -164,7 +166,8 @@ bool wants_help(const Args& args) {
 Result<Targets> find_targets(const Args& all_args) {
   std::vector<std::string> names;
   const Args args = TRY(take_service(all_args, names));
-  const Options flags = TRY(check_flags(args));
+  const Layout defaults = salvage({"--config", "/dev/null"}, {}).layout;
+  TRY(check_flags(args));
   const auto environment = process_environment();
   std::vector<Service> services = find_services();
 
@@ -184,6 +187,9 @@ Result<Targets> find_targets(const Args& all_args) {
   }
   for (const std::string& name : names) {
     if (std::any_of(services.begin(), services.end(), [&](const Service& s) { return s.name == name; })) continue;
+    if (std::ranges::contains(find_witness_services(), name, &Service::name))
+      return Error(Reason::kBadRequest,
+                   name + " is a witness. It has no pods, and is uninstalled by a command of its own");
     Target& target = target_for(salvage(args, environment));
     std::cerr << "skerry: the file of the service " << name << " is missing; continuing with the settings in "
               << target.settings.config << "\n";
@@ -209,7 +215,9 @@ Result<Targets> find_targets(const Args& all_args) {
     const Layout &assumed = target.settings.layout, &actual = settings.layout;
     const bool has_other_instance = assumed.instance != actual.instance,
                has_other_run_dir = assumed.run_dir != actual.run_dir;
-    if ((has_other_instance && flags.given("instance")) || (has_other_run_dir && flags.given("run-dir")))
+    const bool contradicts = (has_other_instance && assumed.instance != defaults.instance) ||
+                             (has_other_run_dir && assumed.run_dir != defaults.run_dir);
+    if (described && contradicts)
       return Error(Reason::kBadRequest,
                    actual.data_dir + " belongs to the service " + service.name +
                        ", which has another instance name or run directory. Choose a service with --service");
@@ -217,7 +225,7 @@ Result<Targets> find_targets(const Args& all_args) {
     target.services.push_back(std::move(service));
   }
   for (const Target& target : out.targets)
-    if (std::ranges::all_of(target.services, &std::string::empty, &Service::file))
+    if (!target.is_installed())
       for (const Service& other : out.others) TRY(check_spares(target.settings.layout, other));
   return out;
 }

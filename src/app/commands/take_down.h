@@ -18,6 +18,8 @@ namespace skerry::app {
 struct Target {
   std::vector<Service> services;
   Salvaged settings;
+
+  bool is_installed() const;  // whether the file of one of them exists
 };
 
 struct Targets {

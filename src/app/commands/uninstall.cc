@@ -343,7 +343,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
       continue;
     }
     // A mistyped directory may have entries with the same names as Skerry's.
-    const bool has_own_data = !target.services.empty() || was_used_by_skerry(target.settings.layout.data_dir);
+    const bool has_own_data = target.is_installed() || was_used_by_skerry(target.settings.layout.data_dir);
     Options options(all_options());
     const bool has_options = load_target_options(options, target, args).has_value();
     const auto evidence =
@@ -364,6 +364,9 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (has_own_data) complaints.add(remove_data(target.settings, evidence, remove));
     else if (os::exists(layout.data_dir))
       std::cout << "kept " << layout.data_dir << ": Skerry has not used it" << std::endl;
+    // The next try has to recognize the directory.
+    if (has_own_data && !complaints.list().empty() && os::exists(layout.data_dir) && !os::exists(layout.lock_file()))
+      complaints.add(os::write_file_atomic(layout.lock_file(), "", 0600));
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);
   }

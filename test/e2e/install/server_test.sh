@@ -160,6 +160,8 @@ for slip in --service=lab --service= --instance=lab "-data-dir /var/lib/lab"; do
   says "service"
   [ -e "$root/var/lib/skerry/server" ] || fail "uninstall $slip deleted the data"
 done
+out=$(on m SKERRY_INSTANCE=lab skerry uninstall 2>&1) && fail "uninstall of another instance: $out"
+says "Choose a service with --service"
 
 step "uninstall does not delete what is mounted below its data"
 mkdir -p "$root/var/lib/skerry/agent/images/mine" "$root/root/mine"
