@@ -66,8 +66,10 @@ Status check_file_has(const std::string& path, int64_t bytes) {
 
 // Returns the file that holds this offset of the disk.
 std::string file_at(const Json& info, const std::string& path, int64_t offset) {
-  for (const Json& extent : extents_of(info))
-    if ((offset -= json::integer(extent, "virtual-size")) < 0) return json::str(extent, "filename");
+  for (const Json& extent : extents_of(info)) {
+    offset -= json::integer(extent, "virtual-size");
+    if (offset < 0) return json::str(extent, "filename");
+  }
   return path;
 }
 
