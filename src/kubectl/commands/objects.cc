@@ -25,7 +25,8 @@ Query list_query(const ListOptions& o) {
   return q;
 }
 
-// Without a name, the request would be about every object of the kind.
+}  // namespace
+
 Status require_name(std::string_view name) {
   if (name.empty()) return Error(Reason::kUnknown, "resource name may not be empty");
   // A proxy in front of the server may resolve "..".
@@ -33,8 +34,6 @@ Status require_name(std::string_view name) {
     return Error(Reason::kUnknown, "invalid resource name " + in_quotes(name) + ": [" + problem + "]");
   return {};
 }
-
-}  // namespace
 
 Error list_error(Error error, const Mapping& mapping, const std::string& label_selector,
                  const std::string& field_selector) {

@@ -67,4 +67,7 @@ Error list_error(Error error, const Mapping& mapping, const std::string& label_s
 // Kinds that commands name themselves, without asking the server: mapping_of("v1", "pods", "Pod", true).
 Mapping mapping_of(std::string_view api_version, std::string_view resource, std::string_view kind, bool namespaced);
 
+// Fails unless the name can stand for one object in a URL. Without one, a request is about every object of the kind.
+Status require_name(std::string_view name);
+
 }  // namespace skerry::kubectl

@@ -54,4 +54,6 @@ for client in {"client": STOCK}, {}:
     role = server.must("GET", ROLES + "/reader")
     check(role["rules"] == rules and "aggregationRule" not in role, "auth reconcile ends an aggregation that the file lacks")
     server.must("DELETE", ROLES + "/reader")
+ran = sh(*server.command("replace", "--force", "-f", "-"), input="\n---\n".join(json.dumps(config_map(name=name)) for name in ("web", "a/b")), check=False)
+check(ran.returncode != 0 and stored() == BOTH, "an invalid name ends a forced replace before anything is deleted")
 done()

@@ -1,6 +1,4 @@
 // kubectl replace.
-#include <algorithm>
-
 #include "kubectl/commands/change/commands.h"
 #include "kubectl/commands/change/delete_flags.h"
 #include "kubectl/commands/change/last_applied.h"
@@ -55,7 +53,7 @@ Result<int> run_replace(Session& s) {
     // The new pod must not start while the old one may still run.
     if (f.number("grace-period") == 0) options["gracePeriodSeconds"] = 1;
     // Checked first, because nothing is created again once a deletion has failed.
-    if (std::ranges::contains(items, "", &Item::name)) return plain_error("resource name may not be empty");
+    for (const Item& item : items) TRY(require_name(item.name));
     auto timeout = f.duration("timeout").count() ? f.duration("timeout") : std::chrono::minutes(5);
     for (auto& item : items) {
       auto removed = objects->remove(item.mapping, item.ns, item.name, options);
