@@ -31,9 +31,7 @@ bool ObjectId::is(std::string_view group, std::string_view of_kind) const {
   return kind == of_kind && api::split_api_version(api_version).first == group;
 }
 
-bool ObjectId::is_foundation() const {
-  return is("", "Namespace") || is("apiextensions.k8s.io", "CustomResourceDefinition");
-}
+bool ObjectId::is_foundation() const { return is("", "Namespace") || is_crd(); }
 
 std::string ObjectId::key() const { return std::string(api::split_api_version(api_version).first) + " " + text(); }
 

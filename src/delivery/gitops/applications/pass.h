@@ -156,6 +156,7 @@ class ApplicationPass {
     bool is_awaited = true;
   };
   Applied apply_item(const Release::Item& item);
+  void forget_rendering();
   void render_again();
   void note_contested(const ObjectId& id, const Comparison& found);
   void hold(const Release::Item& item, bool reached);

@@ -166,7 +166,7 @@ bool ApplicationPass::is_new_installation(const Release& release) {
 bool ApplicationPass::awaits_decision_about_move(const Release& release, const std::string& occasion) {
   if (record_.healthy.empty() || record_.latest == record_.healthy) return false;
   if (occasion == "upgrade" && release.provenance.contains(kRenderedAsNewInstallation)) {
-    memory_.rendered_for = record_.inputs = "";
+    forget_rendering();
     again_in(milliseconds(1));
     hinder("Progressing", "it has to be rendered as an upgrade", false);
     return true;

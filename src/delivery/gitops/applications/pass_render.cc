@@ -155,10 +155,13 @@ Result<Release> ApplicationPass::render_files(const Inputs& inputs, const tree::
   return release;
 }
 
+// The next call of newest_release() renders, although no input has changed.
+void ApplicationPass::forget_rendering() { memory_.rendered_for = record_.inputs = ""; }
+
 // In this pass, before the release begins: a kind or a Secret that the chart has missed may exist by now.
 void ApplicationPass::render_again() {
   memory_.rendering = Memory::Rendering::kOfThisPass;
-  memory_.rendered_for = record_.inputs = "";
+  forget_rendering();
   renders_again_ = true;
 }
 

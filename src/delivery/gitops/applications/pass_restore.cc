@@ -202,7 +202,7 @@ Result<Health> ApplicationPass::continue_restored_release() {
     // It may have been rendered before its seed or its Secrets were restored.
     const bool renders_again = !std::exchange(memory_.rendered_after_restore, true);
     if (renders_again) {
-      memory_.rendered_for = record_.inputs = "";
+      forget_rendering();
       again_in(milliseconds(1));
     }
     if (renders_again || !latest_ || record_.latest != record_.current) return rendering;
@@ -212,7 +212,7 @@ Result<Health> ApplicationPass::continue_restored_release() {
     // Without a latest release there is an obstacle, and its end causes a pass.
     if (!latest_) return rendering;
     const bool is_rendered = json::str(latest_->provenance, "restored") == mark;
-    if (!is_rendered) memory_.rendered_for = record_.inputs = "";
+    if (!is_rendered) forget_rendering();
     if (!is_rendered || record_.latest == record_.current) again_in(milliseconds(1));
     return rendering;
   }

@@ -95,9 +95,8 @@ Status enforce_project(const Json& project, std::vector<Json>& objects, const ap
   // Who may write to one of these namespaces is an administrator already.
   const bool confines = !check_project_destination(project, kAdministratorsNamespace) &&
                         !check_project_destination(project, json::str(project, "namespace"));
-  const bool defines_kinds = std::ranges::any_of(objects, [](const Json& object) {
-    return ObjectId::of(object).is("apiextensions.k8s.io", "CustomResourceDefinition");
-  });
+  const bool defines_kinds =
+      std::ranges::any_of(objects, [](const Json& object) { return ObjectId::of(object).is_crd(); });
   for (Json& object : objects) {
     ObjectId id = ObjectId::of(object);
     // The renderer takes a kind's scope from the files, which may be wrong.

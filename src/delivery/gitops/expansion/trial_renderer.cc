@@ -121,7 +121,7 @@ void TrialRenderer::take(Json object, TrialRendering& into) const {
   if (kinds_.resource_of(id) != nullptr) {
     mask_encrypted_values(object);
     into.objects.push_back(std::move(object));
-  } else if (id.is("apiextensions.k8s.io", "CustomResourceDefinition")) {
+  } else if (id.is_crd()) {
     for (const Json& version : json::list_of(spec, "versions")) {
       const std::string api_version = json::str(spec, "group") + "/" + json::str(version, "name");
       into.api_versions.insert({api_version, api_version + "/" + json::str(spec, {"names", "kind"})});

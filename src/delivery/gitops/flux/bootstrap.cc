@@ -162,7 +162,7 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
 
 bool installs_controller(const Json& object) {
   const ObjectId id = ObjectId::of(object);
-  const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
+  const bool is_crd = id.is_crd() && id.name.ends_with(".fluxcd.io");
   if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) return false;
   const Json& labels = json::find(object, {"metadata", "labels"});
   const std::string component = json::str(labels, "app.kubernetes.io/component");
