@@ -90,24 +90,27 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     if (backend_ && !connected_) look_at_backend();
     if (connected_) pass((events & EPOLLERR) != 0);
   }
-  void on_deadline() override {
-    if (!connected_) return try_again();
-    refuse_from_ = is_allowed().value_or(true) ? MonoTime::max() : std::min(refuse_from_, loop_.now() + kDrainsWithin);
-    // The policies forget a pod that has exited. What it had sent in full is still delivered.
-    const auto is_draining = [&] {
-      return loop_.now() < refuse_from_ && ((down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
-                                            (up_ != Flow::kEnded && has_received_fin(client_.get())));
-    };
-    if (refuse_from_ == MonoTime::max() || is_draining())
-      return loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
-    if (down_ == Flow::kEnded) drop(client_, false);
-    if (up_ == Flow::kEnded) drop(backend_, false);
-    end(true);
-  }
+  void on_deadline() override { connected_ ? check_policies() : try_again(); }
   void on_stop() override { end(true); }
 
   std::optional<bool> is_allowed() const {
     return door_->p_.may_reach ? door_->p_.may_reach(from_, chosen_, connected_) : true;
+  }
+
+  // The policies forget a pod that has exited. What it had sent in full is still delivered.
+  bool is_draining() const {
+    return (down_ != Flow::kEnded && has_received_fin(backend_.get())) ||
+           (up_ != Flow::kEnded && has_received_fin(client_.get()));
+  }
+
+  void check_policies() {
+    const bool allowed = is_allowed().value_or(true);
+    drain_until_ = allowed ? MonoTime::max() : std::min(drain_until_, loop_.now() + kDrainsWithin);
+    if (allowed || (loop_.now() < drain_until_ && is_draining()))
+      return loop_.set_deadline(*this, loop_.now() + kCheckPoliciesEvery);
+    if (down_ == Flow::kEnded) drop(client_, false);
+    if (up_ == Flow::kEnded) drop(backend_, false);
+    end(true);
   }
 
   void try_backend() {
@@ -183,7 +186,8 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   Visits& visits_;
   std::optional<FairShares::Share> room_;
   const MonoTime due_;
-  MonoTime refuse_from_ = MonoTime::max();
+  MonoTime refuse_from_ = MonoTime::max();  // while the policies do not know the backend
+  MonoTime drain_until_ = MonoTime::max();  // once they deny the open connection
   size_t turn_;
   Backoff retry_{milliseconds(10), milliseconds(500)};
   const IpAddress from_;

@@ -240,7 +240,6 @@ void Proxy::read_routed_services() {
 void Proxy::report_write(const Status& written) {
   if (balancing_) balancing_->set_proxy_health(written.has_value());
   const std::string fault = written ? "" : "the rules for Services cannot be written: " + written.error().message;
-  if (std::exchange(fault_, fault) != fault && !written) LOG_ERROR("proxy", fault);
   if (options_.report_fault) options_.report_fault(fault);
 }
 

@@ -93,7 +93,6 @@ class Proxy final : public client::Reconciler {
   std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
   bool has_tuned_conntrack_ = false;                        // used by one reconcile at a time
-  std::string fault_;                                       // of the last commit; used by one reconcile at a time
   std::set<std::string> routed_;                            // Services with mesh routes; as the next
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time

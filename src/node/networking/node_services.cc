@@ -209,7 +209,9 @@ Result<std::unique_ptr<proxy::Proxy>> NodeServices::create_proxy() {
   options.may_reach = [&policies = policies_](const IpAddress& client, const proxy::Backend& to, bool is_open) {
     return policies.allows_relayed(client, to.ip, to.port, is_open);
   };
-  options.report_fault = [this](const std::string& fault) { *rules_fault_.lock() = fault; };
+  options.report_fault = [this](const std::string& fault) {
+    if (std::exchange(*rules_fault_.lock(), fault) != fault && !fault.empty()) LOG_ERROR("proxy", fault);
+  };
   options.state_dir = settings_.state_dir();
   options.own_services = {"kube-system/kube-dns"};
   return proxy::Proxy::create(std::move(options), core_.mirror().source(api::kServices),
