@@ -77,6 +77,25 @@ bool describes_one(const Args& args, const std::map<std::string, std::string>& e
       args, [](std::string_view word) { return std::ranges::contains(kDescribing, name_of_flag(word)); });
 }
 
+// The service has the target's data directory. Its settings replace the defaults that the target has assumed.
+Status add_service(Target& target, Service service, Salvaged settings, bool is_described) {
+  const Layout &assumed = target.settings.layout, &actual = settings.layout;
+  const bool has_other_instance = assumed.instance != actual.instance,
+             has_other_run_dir = assumed.run_dir != actual.run_dir;
+  if (has_other_instance || has_other_run_dir) {
+    const Layout defaults = salvage({"--config", "/dev/null"}, {}).layout;
+    const bool contradicts = (has_other_instance && assumed.instance != defaults.instance) ||
+                             (has_other_run_dir && assumed.run_dir != defaults.run_dir);
+    if (is_described && contradicts)
+      return Error(Reason::kBadRequest,
+                   actual.data_dir + " belongs to the service " + service.name +
+                       ", which has another instance name or run directory. Choose a service with --service");
+    target.settings = std::move(settings);
+  }
+  target.services.push_back(std::move(service));
+  return {};
+}
+
 // A target that flags describe, or whose service has no file, has the default for each setting that is left out. Taking
 // it down must not end the pods, or delete the data, of a service that is not meant.
 Status check_spares(const Layout& target, const Service& other) {
@@ -166,7 +185,6 @@ bool wants_help(const Args& args) {
 Result<Targets> find_targets(const Args& all_args) {
   std::vector<std::string> names;
   const Args args = TRY(take_service(all_args, names));
-  const Layout defaults = salvage({"--config", "/dev/null"}, {}).layout;
   TRY(check_flags(args));
   const auto environment = process_environment();
   std::vector<Service> services = find_services();
@@ -212,17 +230,7 @@ Result<Targets> find_targets(const Args& all_args) {
       continue;
     }
     Target& target = target_for(settings);
-    const Layout &assumed = target.settings.layout, &actual = settings.layout;
-    const bool has_other_instance = assumed.instance != actual.instance,
-               has_other_run_dir = assumed.run_dir != actual.run_dir;
-    const bool contradicts = (has_other_instance && assumed.instance != defaults.instance) ||
-                             (has_other_run_dir && assumed.run_dir != defaults.run_dir);
-    if (described && contradicts)
-      return Error(Reason::kBadRequest,
-                   actual.data_dir + " belongs to the service " + service.name +
-                       ", which has another instance name or run directory. Choose a service with --service");
-    if (has_other_instance || has_other_run_dir) target.settings = std::move(settings);
-    target.services.push_back(std::move(service));
+    TRY(add_service(target, std::move(service), std::move(settings), described));
   }
   for (const Target& target : out.targets)
     if (!target.is_installed())
