@@ -64,9 +64,9 @@ Result<OpenDisk> open_disk_file(const DiskVolume& volume, const std::string& nam
   if (S_ISLNK(st.st_mode)) return Error(Reason::kInvalid, path + " is a symbolic link, which is not allowed");
   const auto is_disk = [&] { return S_ISREG(st.st_mode) || (S_ISBLK(st.st_mode) && name.empty()); };
   if (!is_disk()) return Error(Reason::kInvalid, path + " is not a regular file");
-  // Another container may replace the file meanwhile, so it is opened within the volume and checked again.
   // Each container has its own node for a device, so QEMU's locks do not keep a second machine out.
   const int exclusive = S_ISBLK(st.st_mode) && !read_only ? O_EXCL : 0;
+  // Another container may replace the file meanwhile, so it is opened within the volume and checked again.
   const int flags = (read_only ? O_RDONLY : O_RDWR) | exclusive | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
   Result<os::Fd> opened = name.empty() ? os::Fd(open(path.c_str(), flags)) : os::open_in_root(volume.path, name, flags);
   if (!opened) return opened.error();
