@@ -9,6 +9,7 @@ from functools import cache
 from pathlib import Path
 
 from lib import poll
+from lib.processes import thread_files
 
 from .executable import address_of
 
@@ -65,7 +66,7 @@ def used_bytes(word: ReadWord, base: int) -> int | None:
 def heap_bytes(pid: int) -> int:
     """Stops the process while it reads."""
     def is_stopped() -> bool:
-        return all("\nState:\tT" in (thread / "status").read_text() for thread in Path(f"/proc/{pid}/task").iterdir())
+        return all("\nState:\tT" in status for status in thread_files(pid, "status"))
 
     def attempt() -> int | None:
         os.kill(pid, signal.SIGSTOP)

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from lib import SKERRY, Server, libc, sh, temp_dir
+from lib.processes import with_descendants
 
 from .comparison import Figures
 from .heap import heap_bytes
@@ -37,11 +38,6 @@ def remove_agent(agent: "subprocess.Popen[bytes]", own: list[str]) -> None:
     agent.kill()
     agent.wait()
     sh(SKERRY, "killall", *own, check=False)
-
-
-def with_descendants(pid: int) -> list[int]:
-    children = [int(child) for thread in Path(f"/proc/{pid}/task").iterdir() for child in (thread / "children").read_text().split()]
-    return [pid, *(descendant for child in children for descendant in with_descendants(child))]
 
 
 def footprint(pid: int) -> Figures:

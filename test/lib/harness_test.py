@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 from lib import check, done
+from lib.processes import with_descendants
 
 TESTS = Path(__file__).resolve().parents[1]
 
@@ -36,4 +37,15 @@ for order in "from lib import Lan, Host; import servers, sites", "import servers
     check(run(script, ".", "e2e/control/servers", "e2e/net/network")[0] == 0, "one copy of each module after: " + order)
 check(run("import lib; assert 'Server' in lib.__all__ and 'Machine' not in lib.__all__; lib.skip", "e2e/security")[0] == 0,
       "test/e2e/security leads to the same package, whose wildcard import has only the names of server.py")
+
+CHURN = """import subprocess, threading
+print(subprocess.Popen(["cat"]).pid, flush=True)
+while True:
+    threading.Thread().start()"""
+with subprocess.Popen([sys.executable, "-c", CHURN], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as busy:
+    try:
+        family = [busy.pid, int(busy.stdout.readline())]
+        check(all(with_descendants(busy.pid) == family for _ in range(5000)), "a process's children are found while its threads exit")
+    finally:
+        busy.kill()
 done()

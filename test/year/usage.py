@@ -4,13 +4,13 @@ import glob
 import itertools
 import os
 from collections import Counter, defaultdict
-from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from statistics import median, quantiles
 
 from lib import Machine, check, check_memory, synchronous
+from lib.processes import with_descendants
 
 from year.levelling import growth, levels_off
 from year.machines import HISTORY_MB, Machines
@@ -93,7 +93,7 @@ def _of_processes(machine: Machine) -> Counter[str]:
     """Skerry, its helpers, the volume's copy and the shims, without the pods' programs."""
     assert machine.process
     figures: Counter[str] = Counter()
-    for pid in {*_with_descendants(machine.process.pid), *synchronous.processes(machine)}:
+    for pid in {*with_descendants(machine.process.pid), *synchronous.processes(machine)}:
         with contextlib.suppress(OSError):  # The process has just exited.
             if "skerry" in os.path.basename(os.readlink(f"/proc/{pid}/exe")):
                 status = synchronous.counters(pid, "status")
@@ -108,14 +108,6 @@ def _count_open_files(pid: int) -> int:
         with contextlib.suppress(FileNotFoundError):  # The file has just been closed.
             count += not _is_raft_segment(os.readlink(link))
     return count
-
-
-def _with_descendants(pid: int) -> Iterator[int]:
-    yield pid
-    with contextlib.suppress(OSError):
-        for children in Path(f"/proc/{pid}/task").glob("*/children"):
-            for child in children.read_text().split():
-                yield from _with_descendants(int(child))
 
 
 def _of_directories(*roots: str) -> Counter[str]:

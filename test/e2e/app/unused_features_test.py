@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from lib import Lan, check, done
+from lib.processes import thread_files
 
 # Add-ons name their threads after their row in src/app/server/add_on_table.cc.
 ADD_ONS = ["add-ons", "gitops", "ingress", "gateway", "network-policy", "issuer", "servicelb", "rollouts", "upgrades",
@@ -13,13 +14,7 @@ OTHERS = ["alerts", "apiservices", "bucket", "devices", "differences", "estate",
 
 
 def threads(machine):
-    names = []
-    for task in Path(f"/proc/{machine.process.pid}/task").iterdir():
-        try:
-            names.append((task / "comm").read_text().strip())
-        except OSError:
-            continue  # It has just ended.
-    return names
+    return [name.strip() for name in thread_files(machine.process.pid, "comm")]
 
 
 def feature_threads(machine):

@@ -1,22 +1,16 @@
 """Makes system calls of a running server hang or fail."""
 import contextlib
-import pathlib
 import shutil
 import subprocess
 from collections.abc import Iterator
 
 from lib import SKERRY, Server, require, sh, skip
+from lib.processes import is_traced
 
 HANGS, FAILS = "delay_enter=600s", "error=EIO"
 
 if not shutil.which("strace"):
     skip("strace is not installed")
-
-
-def is_traced(pid: int) -> bool:
-    with contextlib.suppress(OSError):  # A thread has exited.
-        return all("TracerPid:\t0\n" not in status.read_text() for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
-    return False
 
 
 @contextlib.contextmanager

@@ -22,6 +22,7 @@ from pathlib import Path
 
 from lib import SKERRY, Server, check, done, poll, sh, temp_dir
 from lib.interruptions import DISK_FULL, IO_ERROR, KILL, WRITES, file_digests, injecting, interrupted_runs, steps_in, tracing
+from lib.processes import is_traced
 
 LONG = "--long" in sys.argv
 FAULTS = (KILL, DISK_FULL) if LONG else (KILL,)
@@ -300,7 +301,7 @@ def rotate_encryption_key():
         server.start()
         poll(is_finished)
         tracer = subprocess.Popen([*strace, "-p", str(server.process.pid)])
-        poll(lambda: all("TracerPid:\t0" not in path.read_text() for path in Path(f"/proc/{server.process.pid}/task").glob("*/status")))
+        poll(lambda: is_traced(server.process.pid))
         rotate()
         poll(lambda: not server.alive() or is_finished())
         tracer.send_signal(signal.SIGINT)
