@@ -95,7 +95,7 @@ def measure_ingress() -> Figures:
     wait_until_served(server)
     meter = Meter(replace_proxy(server))
     plain, secure = http.client.HTTPConnection(IP, timeout=SECONDS_TO_WAIT), http.client.HTTPConnection(IP)
-    secure.sock = server.context().wrap_socket(socket.create_connection((IP, 443), SECONDS_TO_WAIT), server_hostname="shop")
     meter.measure("ingress_http", lambda _: get(plain), writes=False)
+    secure.sock = server.context().wrap_socket(socket.create_connection((IP, 443), SECONDS_TO_WAIT), server_hostname="shop")
     meter.measure("ingress_https", lambda _: get(secure), writes=False)
     return meter.figures

@@ -47,6 +47,7 @@ lan.until("both nodes are ready", lambda: server.is_ready(server) and server.is_
 
 check("store" in threads(server) and "images" in threads(agent), "threads have names")
 for machine in (server, agent):
+    lan.until(f"{machine} serves DNS", lambda: "dns" in helpers(machine))
     lan.until(f"{machine} has no thread of an unused feature once the start's pools have ended", lambda: not feature_threads(machine))
     check(helpers(machine) == ["dns"], f"DNS is the only other process of {machine}: {helpers(machine)}")
 

@@ -126,8 +126,8 @@ for i in range(500):
     slowest = max(slowest, time.time() - began)
 # A request that waited for the webhook would take its timeout of 10 seconds.
 check(slowest < 9, "a webhook that does not answer holds up nobody (%.2f s at most)" % slowest)
-files = os.listdir(folder + "/audit")
-check(2 <= len(files) <= 3 and all(os.path.getsize(folder + "/audit/" + f) <= 2 << 20 for f in files), "the log is turned over, and old ones go: " + str(files))
+log_sizes = lambda: [int(size) for size in sh("find", folder + "/audit", "-type", "f", "-printf", "%s ", check=False).stdout.split()]
+check(poll(lambda: 2 <= len(sizes := log_sizes()) <= 3 and max(sizes) <= 2 << 20), "the log is turned over, and old ones go: " + str(log_sizes()))
 metrics = s.admin("GET", "/metrics", raw=True)[1].decode()
 check('apiserver_audit_event_total{plugin="log"}' in metrics and 'apiserver_audit_error_total{plugin="log"} 0' in metrics, "how many there were stands in /metrics")
 s.kill()

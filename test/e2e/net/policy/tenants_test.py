@@ -246,6 +246,20 @@ def relayed(pod, seconds):
         return drain(cache.listen(5432))
 
 
+def accept_marked(listener):
+    """Skips the connections of earlier attempts, which may arrive late and have sent nothing."""
+    while select.select([listener], [], [], 60)[0]:
+        accepted = listener.accept()[0]
+        accepted.settimeout(60)
+        try:
+            if accepted.recv(1) == b"k":
+                return accepted
+        except ConnectionError:
+            pass
+        accepted.close()
+    raise TimeoutError("the connection has not arrived")
+
+
 c.until("a Service that holds connections passes those on that are allowed", lambda: set(relayed(web, 1)) - set(web.addresses))
 with probe.open(family(held), socket.SOCK_STREAM) as refused:
     refused.settimeout(60)
@@ -253,8 +267,8 @@ with probe.open(family(held), socket.SOCK_STREAM) as refused:
           "and ends the others, though they would come from the pod's own node")
 with web.open(family(held), socket.SOCK_STREAM) as kept:
     kept.connect((held, 5432))
-    select.select([cache.listen(5432)], [], [], 60)
-    with cache.listen(5432).accept()[0]:
+    kept.sendall(b"k")
+    with accept_marked(cache.listen(5432)):
         c.put(ADMIN, {"apiVersion": "policy.networking.k8s.io/v1alpha1", "kind": "AdminNetworkPolicy", "metadata": {"name": "held"}, "spec": {
             "priority": 1, "subject": {"namespaces": named("shop")},
             "egress": [{"action": "Deny", "to": [{"pods": {"namespaceSelector": named("shop"), "podSelector": labelled(app="cache")}}]}]}})

@@ -62,7 +62,8 @@ def described(top):
 
 
 def frozen():
-    return [f for f in glob.glob("/sys/fs/cgroup/**/skerry-%s/kubepods/*/pod*/cgroup.freeze" % s.instance, recursive=True) if open(f).read() == "1\n"]
+    files = glob.glob("/sys/fs/cgroup/**/skerry-%s/kubepods/*/pod*/cgroup.freeze" % s.instance, recursive=True)
+    return sh("grep", "-slx", "1", os.devnull, *files, check=False).stdout.split()  # The cgroup of a pod may go meanwhile.
 
 
 # The writer counts in two volumes by turns, and says where it has begun.

@@ -72,11 +72,11 @@ def enter_host() -> None:
 
 def children(pid: int) -> list[int]:
     found = []
-    for status in Path("/proc").glob("[0-9]*/stat"):
+    for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            state, parent = status.read_text(errors="replace").rpartition(") ")[2].split()[:2]
+            state, parent = (process / "stat").read_text(errors="replace").rpartition(") ")[2].split()[:2]
             if int(parent) == pid and state != "Z":
-                found.append(int(status.parent.name))
+                found.append(int(process.name))
     return found
 
 
