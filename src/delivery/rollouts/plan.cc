@@ -236,8 +236,11 @@ int64_t Planner::give_up(const Version& canary, int64_t missing) {
   const std::string& since = planned(canary).retired = canary.retired.empty() ? seen_.now : canary.retired;
   const int64_t left = kScaleDownDelay - seen_.age(canary.hash, since);
   if (left > 0) plan_.look_again(left);
-  const int64_t pods = std::min(canary.available, keeps_pods || left > 0 ? missing : missing - 1);
-  return pods == missing ? seen_.weight : weight_for(pods);
+  const int64_t pods = keeps_pods || left > 0 ? missing : missing - 1, serving = replicas_ - missing;
+  if (canary.available >= pods) return pods == missing ? seen_.weight : weight_for(pods);
+  // Both versions are short of pods, so they share the load. Only pods that are not ready make room.
+  if (!keeps_pods) planned(canary).replicas = std::min(planned(canary).replicas, pods);
+  return whole_weight(strategy_) * canary.available / (canary.available + serving);
 }
 
 bool Planner::weigh_by_route(const Stage& stage) {
@@ -408,7 +411,10 @@ void Planner::retire_others(const std::vector<const char*>& services) {
   for (auto v = seen_.versions.rbegin(); v != seen_.versions.rend(); ++v) {
     const bool latest = &*v == &latest_;
     if (&*v == stable_ || (latest && !is("abort")) || v->replicas == 0) continue;
-    if (std::ranges::any_of(services, [&](const char* service) { return selects(service, *v); })) continue;
+    if (std::ranges::any_of(services, [&](const char* service) { return selects(service, *v); })) {
+      planned(*v).retired.clear();
+      continue;
+    }
     const int64_t delay =
         json::integer(strategy_, latest ? "abortScaleDownDelaySeconds" : "scaleDownDelaySeconds", kScaleDownDelay);
     if (latest && delay == 0) continue;  // there it means never

@@ -271,13 +271,26 @@ TEST_CASE("rollouts: a stable version that has shrunk gets requests back as its 
     CHECK(w.wait(30) == "Progressing b=8 a=10 c>b s>a 80%");  // The stable pods may lack room.
     CHECK(w.wait(300) == "Progressing b=8 a=10 c>b s>a 80%");
     w.broken = "";
-    w.wait();
+    CHECK(w.wait() == "Healthy b=1 a=10 c>a s>a");  // Some nodes may still send requests to the canary.
     CHECK(w.wait(30) == "Healthy a=10 c>a s>a");
+  }
+  SUBCASE("also if the replicas are raised meanwhile") {
+    w.order(Order::kAbort);
+    w.seen.spec["replicas"] = 20;
+    CHECK(w.wait() == "Degraded a=20 b=9 c>b s>a 90%");
   }
   SUBCASE("after an abort, for which the canary makes room") {
     CHECK(w.order(Order::kAbort) == "Degraded a=10 b=9 c>b s>a 90%");
     w.seen.versions.front().available = 4;
     CHECK(w.wait() == "Degraded a=10 b=6 c>b s>a 60%");
+  }
+  SUBCASE("also if some of its pods are not ready") {
+    w.order(Order::kAbort);
+    w.seen.versions.back().available = 6;
+    w.time += 30;
+    const Plan next = plan(w.seen);
+    CHECK(next.route.weight == 85);
+    CHECK(next.versions.back().replicas == 8);
   }
   SUBCASE("but at once from a canary without pods") {
     w.order(Order::kAbort);
