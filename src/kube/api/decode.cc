@@ -94,7 +94,8 @@ class Decoder {
  public:
   explicit Decoder(bool report_unknown) : report_unknown_(report_unknown) {}
 
-  Status object(const Schema& schema, Json& value, const Place* place) {
+  // `is_open`: it is an item of a list that keeps unknown fields.
+  Status object(const Schema& schema, Json& value, const Place* place, bool is_open = false) {
     std::vector<std::string> drop;
     for (auto it = value.begin(); it != value.end(); ++it) {
       const std::string& key = it.key();
@@ -102,7 +103,7 @@ class Decoder {
       const Schema* owner = nullptr;
       const Field* field = find_with_owner(schema, key, owner);
       if (field == nullptr) {
-        if (schema.keeps_unknown) continue;
+        if (schema.keeps_unknown || is_open) continue;
         if (report_unknown_ && unknown.size() < kMaxUnknown && unknown_bytes_ < kMaxUnknownBytes) {
           unknown_bytes_ += unknown.emplace_back(path_text(&here, true)).size();
           if (!schema.custom) node_of(unknown_tree, &here) = true;
@@ -187,18 +188,22 @@ class Decoder {
   }
 
   // Of a custom kind nothing is refused here: what the schema does not know goes, the rest is for validation.
-  Status custom(const Schema& schema, Json& value, const Place* place) {
+  Status custom(const Schema& schema, Json& value, const Place* place, bool is_open = false) {
     if (value.is_object()) {
-      if (schema.kind != ValueKind::kMap) return object(schema, value, place);
-      for (auto it = value.begin(); it != value.end(); ++it) {
+      if (schema.kind != ValueKind::kMap) return object(schema, value, place, is_open);
+      for (auto it = value.begin(); it != value.end();) {
         Place here{place, it.key()};
-        TRY(custom(*schema.items, *it, &here));
+        const Field* named = schema.find(it.key());
+        const Schema& member = named != nullptr ? *named->schema : *schema.items;
+        TRY(custom(member, *it, &here));
+        const bool may_be_null = member.nullable || member.kind == ValueKind::kAny || member.rule(Keyword::kDefault);
+        it = it->is_null() && !may_be_null ? value.erase(it) : std::next(it);
       }
     } else if (value.is_array()) {
       const Schema& items = schema.kind == ValueKind::kList ? *schema.items : schema;
       for (size_t i = 0; i < value.size(); ++i) {
         Place here{place, {}, i, true};
-        TRY(custom(items, value[i], &here));
+        TRY(custom(items, value[i], &here, is_open || schema.keeps_unknown));
       }
     } else if (value.is_number_float() && is_whole(value.get<double>())) {
       value = static_cast<int64_t>(value.get<double>());

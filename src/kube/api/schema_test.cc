@@ -103,6 +103,20 @@ TEST_CASE("schema: custom objects are pruned and defaulted") {
   CHECK(apply_strategic_merge(row->schema, Json::object(), Json::object()).error().is(Reason::kUnsupportedMediaType));
 }
 
+TEST_CASE("schema: a list that keeps unknown fields keeps those of its items, but not of their named fields") {
+  auto row = boats(R"({"type":"object","properties":{"spec":{"type":"object","properties":{"list":{"type":"array",
+    "x-kubernetes-preserve-unknown-fields":true,"items":{"type":"object","properties":{"a":{"type":"object"}}}}}}}})");
+  CHECK(keep(*row, R"({"list":[{"a":{"b":1},"c":2}]})").spec == Json::parse(R"({"list":[{"a":{},"c":2}]})"));
+}
+
+TEST_CASE("schema: a map keeps its named fields, and drops null values") {
+  auto row = boats(R"({"type":"object","properties":{"spec":{"type":"object","additionalProperties":true,"properties":{
+    "tags":{"type":"object","additionalProperties":{"type":"string"}}}}}})");
+  const Kept k = keep(*row, R"({"tags":{"a":"1","b":null},"other":{"c":1}})");
+  CHECK(k.error == "");
+  CHECK(k.spec == Json::parse(R"({"tags":{"a":"1"},"other":{}})"));
+}
+
 TEST_CASE("schema: what is wrong with a custom object, in Kubernetes' words") {
   auto row = boats(kBoat);
   auto error = [&](const char* spec) {

@@ -59,9 +59,9 @@ std::optional<MergeType> MergeType::field(std::string_view name) const {
   if (schema_ == nullptr) return free();
   // The metadata of an embedded object has its known fields, whatever is kept around it.
   const bool open = (open_ && schema_->custom) || schema_->keeps_unknown;
+  if (const Field* field = schema_->find(name)) return MergeType(field->schema, false, open);
   if (schema_->kind == ValueKind::kMap)
     return schema_->items != nullptr ? MergeType(schema_->items, false, open) : free();
-  if (const Field* field = schema_->find(name)) return MergeType(field->schema, false, open);
   if (open || schema_->fields.empty()) return free();
   return std::nullopt;
 }
