@@ -37,8 +37,9 @@ class RowVersions final : public api::Versions {
   }
 
  private:
-  // Null: not served.
+  // Null: the kind has no such version.
   const api::Resource* find(const std::string& api_version) const {
+    if (call_.row.custom != nullptr) return api::row_in_version(call_.row, api_version);
     auto it = rows_.find(api_version);
     if (it == rows_.end()) {
       const auto [group, version] = api::split_api_version(api_version);
@@ -167,8 +168,8 @@ std::string Registry::Impl::managed_after(const Call& call, const Json& before, 
     entries = api::managed_by_schema(std::move(entries), before, versions);
   entries =
       api::managed_after_write(std::move(entries), writer_of(call, false), changes, before, after, versions, now());
-  // A write does not fail for that: nobody keeps account any more, as in Kubernetes.
-  return versions.converted() ? api::encode_managed(std::move(entries)) : "";
+  // A write does not fail with a conversion webhook, but only this change goes unrecorded.
+  return versions.converted() ? api::encode_managed(std::move(entries)) : managed;
 }
 
 Result<Json> applied_config(const Call& call) {

@@ -293,15 +293,19 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   auto refused = c.apply(two, "port", boat("v2", R"({"a":"2"})"));
   REQUIRE(!refused);
   CHECK(refused.error().message == "Apply failed with 1 conflict: conflict with \"crew\": .spec.a");
-  // The same applier in another version is the same.
-  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3"})"));
-  REQUIRE(moved);
-  CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3"})");
-  CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
   auto unknown = c.apply(one, "crew", boat("v1", R"({"z":"1"})"));
   REQUIRE(!unknown);
   CHECK(unknown.error().message ==
         "failed to create typed patch object (/x; example.com/v1, Kind=Boat): .spec.z: field not declared in schema");
+  // The same applier in another version is the same, even if the first version is no longer served.
+  Json later = crd;
+  later["spec"]["versions"][0].update({{"served", false}, {"storage", false}});
+  later["spec"]["versions"][1]["storage"] = true;
+  c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(later), 0).value());
+  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3"})"));
+  REQUIRE(moved);
+  CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3"})");
+  CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
 }
 
 TEST_CASE("ownership: of many who apply at once each keeps his own, and one gets what all want") {

@@ -255,6 +255,13 @@ TEST_CASE("views: who applies in another version owns what the webhook makes of 
   CHECK(refused.error().message == "Apply failed with 1 conflict: conflict with \"crew\": .spec.place");
   h.webhook.set(&Webhook::State::away, true);
   CHECK(apply(kNew, "port", h.new_berth("a", "west", 3)).error().message.starts_with("conversion webhook for "));
+  h.webhook.set(&Webhook::State::away, false);
+  REQUIRE(apply(kNew, "port", h.new_berth("a", "east", 3)));
+  h.webhook.set(&Webhook::State::away, true);
+  auto r = h.w.request(api::Verb::kPatch, kOld, "default", "a");
+  r.patch_type = api::PatchType::kMerge;
+  r.body = Json::parse(R"({"metadata":{"labels":{"a":"b"}}})");
+  CHECK(api::read_managed(h.w.object(h.w.call(std::move(r))).value()->managed_fields()).size() == 2);
 }
 
 TEST_CASE("views: of many who count up one object at once, in both versions, nobody's write is lost") {

@@ -149,8 +149,10 @@ Result<std::vector<ResourcePtr>> rows_of_definition(const ObjectPtr& definition,
   for (const Json& version : json::array_or_empty(json::find(crd, {"spec", "versions"}))) {
     const bool is_served = json::boolean(version, "served"), is_stored = json::boolean(version, "storage");
     const bool was_stored = std::ranges::find(has_stored, json::find(version, "name")) != has_stored.end();
-    if (!is_served && !is_stored && !was_stored) continue;
-    all->rows.push_back(TRY(row_of_version(definition, since, crd, version)));
+    // Any other version matters only to the field managers that have written in it.
+    auto made = row_of_version(definition, since, crd, version);
+    if (!made && !is_served && !is_stored && !was_stored) continue;
+    all->rows.push_back(TRY(std::move(made)));
     const Resource* row = &all->rows.back()->row;
     all->versions.push_back(row);
     if (is_stored) stored = row;
