@@ -61,8 +61,11 @@ Status check_delete_options(const Json& body) {
   TRY(check(body, "propagationPolicy", Json::value_t::string));
   TRY(check(body, "orphanDependents", Json::value_t::boolean));
   TRY(check(body, "preconditions", Json::value_t::object));
-  TRY(check(preconditions, "uid", Json::value_t::string));
-  return check(preconditions, "resourceVersion", Json::value_t::string);
+  for (const std::string key : {"uid", "resourceVersion"}) {
+    TRY(check(preconditions, key, Json::value_t::string));
+    if (json::find(preconditions, key) == "") return Error(Reason::kBadRequest, key + " must not be empty");
+  }
+  return {};
 }
 
 Status set_dry_run(const std::vector<std::string>& values, api::Options& options) {

@@ -267,12 +267,13 @@ TEST_CASE("registry: finalizers hold an object until the last is gone; propagati
 
 TEST_CASE("registry: a namespace ends through its own finalizer") {
   World w;
-  Json ns = (*w.create(api::kNamespaces, "", {{"metadata", {{"name", "x"}}}}))->json();
+  const Json held = Json::parse(R"({"metadata":{"name":"x","finalizers":["example.com/uninstalled"]}})");
+  Json ns = (*w.create(api::kNamespaces, "", held))->json();
   CHECK(ns["spec"]["finalizers"] == Json::array({"kubernetes"}));
   CHECK(ns["status"]["phase"] == "Active");
   Json going = (*w.remove(api::kNamespaces, "", "x"))->json();
   CHECK(going["status"]["phase"] == "Terminating");
-  going["spec"]["finalizers"] = Json::array();
+  going["spec"]["finalizers"] = going["metadata"]["finalizers"] = Json::array();
   REQUIRE(w.update(api::kNamespaces, "", going, "finalize"));
   CHECK(w.get(api::kNamespaces, "", "x").error().is(Reason::kNotFound));
   CHECK(w.remove(api::kNamespaces, "", "default").error().is(Reason::kForbidden));

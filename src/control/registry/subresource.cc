@@ -29,6 +29,8 @@ void merge_metadata(const api::Resource& row, Json& object, Json& wanted) {
   Json metadata = json::find(wanted, "metadata").is_object() ? std::move(wanted["metadata"]) : Json::object();
   take(metadata, object["metadata"], "ownerReferences");
   if (row.is("apps", "Deployment")) take(metadata, object["metadata"], "labels");
+  if (row.is("resource.k8s.io", "ResourceClaim") || row.is("apiregistration.k8s.io", "APIService"))
+    for (const char* key : {"labels", "annotations", "finalizers"}) take(metadata, object["metadata"], key);
   object["metadata"] = std::move(metadata);
 }
 
@@ -125,7 +127,8 @@ void merge_resize(const api::Resource&, Json& object, Json& wanted) {
   }
 }
 
-void merge_finalize(const api::Resource&, Json& object, Json& wanted) {
+void merge_finalize(const api::Resource& row, Json& object, Json& wanted) {
+  merge_metadata(row, object, wanted);
   Json& spec = object["spec"];
   if (!spec.is_object()) spec = Json::object();
   const Json& list = json::find(wanted, {"spec", "finalizers"});

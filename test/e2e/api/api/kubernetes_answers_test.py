@@ -34,6 +34,16 @@ def list_items():
         check(listed["kind"] == "ConfigMapList" and listed["items"] == [made], "items of a built-in kind have no kind: " + query)
 
 
+def safeguards():
+    uid = s.must("POST", MAPS, {"metadata": {"name": "guarded"}})["metadata"]["uid"]
+    codes = [s.admin("DELETE", MAPS + "/guarded?" + query)[0] for query in ("uid=other", "resourceVersion=1", "uid=", "uid=" + uid)]
+    check(codes == [409, 409, 400, 200], "the preconditions of a deletion may be in its query: %s" % codes)
+    claims = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
+    claim = s.must("POST", claims, {"metadata": {"name": "a", "finalizers": ["example.com/a"]}, "spec": {"devices": {}}})
+    written = s.must("PUT", claims + "/a/status", {**claim, "metadata": {"name": "a"}})
+    check(written["metadata"].get("finalizers") == ["example.com/a"], "the status of a ResourceClaim leaves its finalizers alone")
+
+
 def bookmarks_of_tables():
     query = "?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&timeoutSeconds=1&includeObject=None"
     text = s.must("GET", MAPS + query, raw=True, headers={"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"})
@@ -107,6 +117,7 @@ def bootstrap_tokens():
 
 openapi_keys_are_unique()
 list_items()
+safeguards()
 bookmarks_of_tables()
 small_answers()
 load_balancer_finalizer()
