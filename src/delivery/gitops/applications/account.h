@@ -70,6 +70,9 @@ class Account {
   // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
   // `secretive`: no values in fields and errors. Without `creates`, a missing object stays missing.
   Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend, bool creates = true);
+  // Empty if the CRD may be written. Invalid if the release must not be applied without it.
+  Result<std::optional<Comparison::Contest>> spare_crd(const Release::Item& item, const Json& live,
+                                                       const api::ManagedEntries& owners) const;
   // Whether the object may be deleted and created again to change an immutable field.
   bool may_replace(const Json& wanted, const Json& live) const;
   // Whether it could be made if it were not there.
@@ -102,9 +105,6 @@ class Account {
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
   std::optional<Comparison> compare_shared(const Release::Item& item, const Json& live);
   Comparison::Contest contest_about_shared_crd(const Release::Item& item, const Json& live) const;
-  // Empty if the CRD may be written. Invalid if the release must not be applied without it.
-  Result<std::optional<Comparison::Contest>> spare_crd(const Release::Item& item, const Json& live,
-                                                       const api::ManagedEntries& owners) const;
   // Its name, or an empty string. Values that are about to be applied again do not count.
   Result<std::string> object_that_loses_value(const Json& crd, const Json& live) const;
   bool is_applied_again(const Json& object) const;

@@ -8,12 +8,20 @@
 namespace skerry::gitops {
 namespace {
 
-// Removes the values that an Application has set. False if it has set them in another version than this one.
-bool remove_applied_values(Json& object, const api::Object& stored, const api::Resource& row) {
+// Somebody else may have added values to an entry of a map or list that an Application has set.
+void keep_only_leaves(api::FieldSet& fields) {
+  fields.member = fields.member && fields.below.empty();
+  for (auto& [step, below] : fields.below) keep_only_leaves(below);
+}
+
+// Removes the values that an Application has set. False if a webhook has converted them from another version.
+bool remove_applied_values(Json& object, const api::Object& stored, const api::Resource& row, const Json& crd) {
   for (const api::ManagedEntry& entry : api::read_managed(stored.managed_fields())) {
     if (entry.manager.name != kFieldManager) continue;
-    if (entry.manager.api_version != row.gvr().api_version()) return false;
-    api::remove_fields(api::MergeType(*row.schema), object, fields_of_entry(entry));
+    if (entry.manager.api_version != row.gvr().api_version() && has_conversion_webhook(crd)) return false;
+    api::FieldSet applied = fields_of_entry(entry);
+    keep_only_leaves(applied);
+    api::remove_fields(api::MergeType(*row.schema), object, applied);
   }
   return true;
 }
@@ -63,18 +71,22 @@ bool Account::is_applied_again(const Json& object) const {
 }
 
 Result<std::string> Account::object_that_loses_value(const Json& crd, const Json& live) const {
+  const Json& storage_schema = schema_of_version(crd, new_storage_version(crd, live));
   for (const Json& version : json::list_of(json::find(live, "spec"), "versions")) {
     const std::string name = json::str(version, "name");
-    const Json &schema = schema_of_version(crd, name), &live_schema = schema_of_version(live, name);
+    const Json& live_schema = schema_of_version(live, name);
+    std::vector schemas{&schema_of_version(crd, name), &storage_schema};
+    std::erase_if(schemas, [&](const Json* one) { return one->is_null() || !may_drop_values_of(*one, live_schema); });
     const api::ResourcePtr row =
         context_.catalog.find(json::str(live, {"spec", "group"}), name, json::str(live, {"spec", "names", "plural"}));
-    if (!row || schema.is_null() || !may_drop_values_of(schema, live_schema)) continue;
+    if (!row || schemas.empty()) continue;
     const api::List objects = TRY(context_.client.list(row->gvr()));
     for (const api::ObjectPtr& stored : objects.items) {
       Json object = stored->json();
       const ObjectId id = ObjectId::of(object);
-      if (is_applied_again(object) && !remove_applied_values(object, *stored, *row)) continue;
-      if (loses_value(std::move(object), schema, live_schema)) return id.text();
+      if (is_applied_again(object) && !remove_applied_values(object, *stored, *row, live)) continue;
+      for (const Json* schema : schemas)
+        if (loses_value(object, *schema, live_schema)) return id.text();
     }
   }
   return std::string();

@@ -8,20 +8,19 @@ namespace {
 
 constexpr std::array<std::string_view, 3> kCommonFields{"apiVersion", "kind", "metadata"};
 
-bool keeps_unknown_fields(const Json& schema) {
-  return json::boolean(schema, "x-kubernetes-preserve-unknown-fields") || json::boolean(schema, "additionalProperties");
-}
+bool keeps_unknown_fields(const Json& schema) { return json::boolean(schema, "x-kubernetes-preserve-unknown-fields"); }
 
 // Not an object if the schema does not describe it.
 const Json& schema_of_field(const Json& schema, const std::string& name) {
-  const Json& named = json::find(schema, {"properties", name});
-  return named.is_null() ? json::find(schema, "additionalProperties") : named;
+  static const Json kWithoutFields = Json::object();
+  const Json &named = json::find(schema, {"properties", name}), &other = json::find(schema, "additionalProperties");
+  return !named.is_null() ? named : other == true ? kWithoutFields : other;
 }
 
 // Whether it drops or describes a field to which `other` gives no name.
 bool narrows_free_form(const Json& schema, const Json& other) {
   const auto is_free_form = [](const Json& one) {
-    return keeps_unknown_fields(one) || json::find(one, "additionalProperties").is_object();
+    return keeps_unknown_fields(one) || schema_of_field(one, "").is_object();
   };
   if (!is_free_form(other)) return false;
   if (!is_free_form(schema) || (keeps_unknown_fields(other) && !keeps_unknown_fields(schema))) return true;
@@ -42,17 +41,30 @@ bool drops_fields_of(const Json& schema, const Json& other, bool counts_free_for
   });
 }
 
-bool drops_part_of(const Json& value, const Json& schema, const Json& live_schema) {
+// Whether it consists of nulls and defaults. `inherited` is its part of a parent's default. An empty object is a value.
+bool is_unset(const Json& value, const Json& schema, const Json& inherited = {}) {
+  const Json& preset = inherited.is_null() ? json::find(schema, "default") : inherited;
+  if (value.is_null() || value == preset) return true;
+  if (!value.is_structured() || value.empty()) return false;
+  for (const auto& [name, inner] : value.items())
+    if (!(value.is_array() ? is_unset(inner, json::find(schema, "items"))
+                           : is_unset(inner, schema_of_field(schema, name), json::find(preset, name))))
+      return false;
+  return true;
+}
+
+// `is_open`: it is an item of a list that keeps unknown fields.
+bool drops_part_of(const Json& value, const Json& schema, const Json& live_schema, bool is_open = false) {
+  is_open = is_open || keeps_unknown_fields(schema);
   if (value.is_array())
     return schema.contains("items") && std::ranges::any_of(value, [&](const Json& entry) {
-             return drops_part_of(entry, schema["items"], json::find(live_schema, "items"));
+             return drops_part_of(entry, schema["items"], json::find(live_schema, "items"), is_open);
            });
   const bool is_embedded = json::boolean(schema, "x-kubernetes-embedded-resource");
   for (const auto& [name, inner] : json::object_or_empty(value).items()) {
     if (is_embedded && std::ranges::contains(kCommonFields, name)) continue;
     const Json &field = schema_of_field(schema, name), &live_field = schema_of_field(live_schema, name);
-    if (field.is_object() ? drops_part_of(inner, field, live_field)
-                          : !keeps_unknown_fields(schema) && inner != json::find(live_field, "default"))
+    if (field.is_object() ? drops_part_of(inner, field, live_field) : !is_open && !is_unset(inner, live_field))
       return true;
   }
   return false;
@@ -80,6 +92,18 @@ bool lacks_stored_version_of(const Json& crd, const Json& live) {
 
 const Json& schema_of_version(const Json& crd, const std::string& version) {
   return json::find(version_named(crd, version), {"schema", "openAPIV3Schema"});
+}
+
+bool has_conversion_webhook(const Json& crd) { return json::str(crd, {"spec", "conversion", "strategy"}) == "Webhook"; }
+
+std::string new_storage_version(const Json& crd, const Json& live) {
+  const auto storage_of = [](const Json& one) {
+    for (const Json& version : json::list_of(json::find(one, "spec"), "versions"))
+      if (json::boolean(version, "storage")) return json::str(version, "name");
+    return std::string();
+  };
+  const bool is_new = has_conversion_webhook(live) || storage_of(crd) != storage_of(live);
+  return is_new && !has_conversion_webhook(crd) ? storage_of(crd) : "";
 }
 
 bool may_drop_values_of(const Json& schema, const Json& live_schema) {

@@ -14,6 +14,9 @@ bool lacks_stored_version_of(const Json& crd, const Json& live);
 
 // Null if the CRD has no such version.
 const Json& schema_of_version(const Json& crd, const std::string& version);
+bool has_conversion_webhook(const Json& crd);
+// The version whose schema would newly prune all objects of `live` as they are written. Empty if there is none.
+std::string new_storage_version(const Json& crd, const Json& live);
 // Whether it drops any value that `live_schema` keeps, also in a free-form field.
 bool may_drop_values_of(const Json& schema, const Json& live_schema);
 // Whether an object of `live_schema` has a value that `schema` drops. Its status and default values do not count.

@@ -12,7 +12,9 @@ TEST_CASE("crd fields: only a value that somebody has set counts as lost") {
   const auto of_spec = [](const std::string& spec) {
     return json::parse_yaml("{properties: {spec: " + spec + "}}").value();
   };
-  const Json live = of_spec("{properties: {mode: {default: fast}}, x-kubernetes-preserve-unknown-fields: true}");
+  const Json live = of_spec(
+      "{properties: {mode: {default: fast}, tuning: {default: {unit: s}, properties: {level: {default: 1}}}},"
+      " x-kubernetes-preserve-unknown-fields: true}");
   const struct {
     std::string schema, spec;
     bool loses;
@@ -20,10 +22,17 @@ TEST_CASE("crd fields: only a value that somebody has set counts as lost") {
       {"{}", "{mode: fast}", false},
       {"{}", "{mode: slow}", true},
       {"{}", "{free: 1}", true},
+      {"{}", "{free: {}}", true},
+      {"{}", "{mode: null, free: [null]}", false},
+      {"{}", "{tuning: {unit: s, level: 1}}", false},
+      {"{}", "{tuning: {unit: s, level: 2}}", true},
       {"{x-kubernetes-preserve-unknown-fields: true}", "{free: {a: 1}}", false},
       {"{x-kubernetes-preserve-unknown-fields: true, properties: {free: {}}}", "{free: {a: 1}}", true},
       {"{additionalProperties: {properties: {a: {}}}}", "{any: {a: 1}}", false},
       {"{additionalProperties: {properties: {a: {}}}}", "{any: {b: 1}}", true},
+      {"{additionalProperties: true}", "{any: 1}", false},
+      {"{additionalProperties: true}", "{any: {a: 1}}", true},
+      {"{x-kubernetes-preserve-unknown-fields: true, items: {properties: {a: {}}}}", "[{b: 1}]", false},
       {"{items: {properties: {a: {}}}}", "[{a: 1}, {b: 1}]", true},
       {"{x-kubernetes-embedded-resource: true}", "{kind: Pod, metadata: {name: a}}", false},
   };

@@ -167,7 +167,7 @@ Json ApplicationPass::previous_object(const ObjectId& id) {
     previous_.emplace();
     Release healthy = shared_.releases.load(self_.uid, record_.healthy).value_or(Release());
     for (Release::Item& item : healthy.items)
-      if (item.hooks.empty()) (*previous_)[item.id.key()] = std::move(item.text);
+      if (item.hooks.empty() || item.id.is_crd()) (*previous_)[item.id.key()] = std::move(item.text);
   }
   const auto text = previous_->find(id.key());
   return text == previous_->end() ? Json() : json::parse_json(text->second).value_or(Json());

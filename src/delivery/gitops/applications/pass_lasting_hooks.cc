@@ -28,6 +28,10 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
 
 // Values that were edited in the cluster stay, such as a rotated password.
 Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
+  if (item.id.is_crd() && !live.is_null() && TRY(account_.spare_crd(item, live, {}))) {
+    if (!dry_run) tell(true, "HookNotUpdated", item.id.text() + ": its objects could lose fields");
+    return live;
+  }
   Json object = item.object();
   if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
   Json before;
@@ -123,7 +127,9 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   Json marked = live;
   for (const char* key : {kHookRun, kApplicationMark})
     marked["metadata"]["annotations"][key] = annotation_in(*tried, key);
-  if (writes || differing_fields(marked, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
+  const bool is_spared = item.id.is_crd() && annotation_in(*tried, kHookRun) != mark;
+  if (!is_spared && (writes || differing_fields(marked, *tried, true).empty()))
+    memory_.valid_hooks[item.id.key()] = state;
   else note_difference(drift_, item.id, "Changed");
   return Health();
 }

@@ -27,6 +27,19 @@ def crd(plural, fields):
         "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]})
 
 
+def farms(fields):
+    definition = crd("farms", fields)
+    properties = definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
+    properties["spec"] = {"type": "object", "additionalProperties": properties["spec"]}
+    return definition
+
+
+def hook_crd(fields):
+    definition = crd("hooks", fields)
+    definition["metadata"]["annotations"] = {"helm.sh/hook": "pre-install,pre-upgrade"}
+    return definition
+
+
 def fields_of(plural):
     return sorted(s.get(CRDS + plural + ".example.com")["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"])
 
@@ -58,7 +71,8 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 {apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
-            "undone/a.yaml": documents(crd("carts", SMALL)),
+            **chart("pooled", resource("example.com/v1", "Farm", "own", spec={"north": {"name": "a"}}), crds=documents(farms(LARGE))),
+            **chart("hooked", hook_crd(SMALL)), "undone/a.yaml": documents(crd("carts", SMALL)),
             "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
 runs = finish_pods(s)
@@ -120,6 +134,14 @@ free["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["
 s.must("POST", CRDS, free)
 add_object("racks", height="2")
 s.becomes("a free-form value is kept too", "SharedObject", s.push({"older/crds/c.yaml": documents(crd("racks", LARGE))}), "older")
+install("pooled")
+s.patch("/apis/example.com/v1/namespaces/default/farms/own", {"spec": {"north": {"size": "large"}}})
+s.becomes("so is a user's value in a map entry of the chart's object", "DryRunFailed", s.push({"pooled/crds/b.yaml": documents(farms(OTHER))}), "pooled")
+moved = farms(LARGE)
+moved["spec"]["versions"] = [{**moved["spec"]["versions"][0], "storage": False}, {**farms(OTHER)["spec"]["versions"][0], "name": "v2"}]
+s.becomes("and one that a new storage version lacks", "DryRunFailed", s.push({"pooled/crds/b.yaml": documents(moved)}), "pooled")
+sh(*s.command("apply", "--server-side", "--force-conflicts", "-f", "-"), input=json.dumps(moved))
+s.becomes("until it is applied with kubectl", "Synced", name="pooled")
 install("undone", rollback=True)
 failing = job("check", "Failed", {"helm.sh/hook": "post-upgrade"})
 s.becomes("an upgrade with a larger CRD fails", "RolledBack", s.push({"undone/a.yaml": documents(crd("carts", LARGE), failing)}), "undone")
@@ -127,6 +149,12 @@ check(fields_of("carts") == LARGE, "the rollback keeps the field, which objects 
 s.becomes("the next release reports it", "SharedObject", s.push({"undone/a.yaml": documents(crd("carts", SMALL), config_map("next"))}), "undone")
 s.becomes("a changed definition", "Synced", s.push({"undone/a.yaml": documents(crd("carts", OTHER), config_map("next"))}), "undone")
 check(fields_of("carts") == OTHER, "is applied")
+
+install("hooked", rollback=True)
+s.becomes("an upgrade with a larger CRD as a hook fails", "RolledBack", s.push(chart("hooked", hook_crd(LARGE), failing)), "hooked")
+check(fields_of("hooks") == LARGE, "its rollback keeps the field too")
+s.becomes("a changed hook", "Synced", s.push(chart("hooked", hook_crd(SMALL + ["color"]))), "hooked")
+check(fields_of("hooks") == OTHER, "is applied")
 
 print("lookup")
 install("restored", "Suspended", suspend=True)
