@@ -91,14 +91,6 @@ bool says(const CertificateInfo& info, const CertificateSpec& spec) {
          sorted(info.ips) == canonical_ips(spec.ips) && info.server == spec.server && info.client == spec.client;
 }
 
-bool key_matches(std::string_view cert_pem, std::string_view key_pem) {
-  auto cert = parse_x509(cert_pem);
-  auto key = parse_private_key(key_pem);
-  bool ok = cert && key && X509_check_private_key(cert->get(), key->get()) == 1;
-  ERR_clear_error();
-  return ok;
-}
-
 // The key is written before the certificate, so an interrupted start can leave it alone. Such a key has exactly the
 // form that Skerry writes. Any other is a user's, whose certificate is missing.
 Result<KeyPair> complete_authority(const std::string& path, const std::string& common_name,
@@ -131,6 +123,14 @@ Result<KeyPtr> parse_private_key(std::string_view pem) {
   KeyPtr key(bio ? PEM_read_bio_PrivateKey(bio.get(), nullptr, nullptr, const_cast<char*>("")) : nullptr);
   if (!key) return openssl_error("reading a private key");
   return key;
+}
+
+bool key_matches(std::string_view cert_pem, std::string_view key_pem) {
+  auto cert = parse_x509(cert_pem);
+  auto key = parse_private_key(key_pem);
+  bool ok = cert && key && X509_check_private_key(cert->get(), key->get()) == 1;
+  ERR_clear_error();
+  return ok;
 }
 
 Result<CertPtr> parse_x509(std::string_view text) {

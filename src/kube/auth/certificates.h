@@ -91,6 +91,8 @@ class Authority {
 
 // Is the first certificate signed by the second (time is not looked at)?
 bool signed_by(std::string_view cert_pem, std::string_view authority_pem);
+// False also if either cannot be read, or the key is encrypted.
+bool key_matches(std::string_view cert_pem, std::string_view key_pem);
 
 // A fresh P-256 key as PKCS#8 PEM.
 Result<std::string> make_private_key();

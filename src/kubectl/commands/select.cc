@@ -41,8 +41,11 @@ Error unrecognised(const SourceObject& s, const Error& cause) {
 
 class Selector {
  public:
-  Selector(Session& session, const Selection& selection, const Wanted& wanted)
-      : s_(session), q_(selection), wanted_(wanted) {}
+  Selector(Session& session, Selection selection, const Wanted& wanted)
+      : s_(session), q_(std::move(selection)), wanted_(wanted) {
+    // A blank selector would select everything.
+    for (std::string* selector : {&q_.label_selector, &q_.field_selector}) *selector = std::string(trim(*selector));
+  }
 
   Result<Selected> run() {
     if (q_.all && (!q_.label_selector.empty() || !q_.field_selector.empty()))
@@ -268,7 +271,7 @@ class Selector {
   }
 
   Session& s_;
-  const Selection& q_;
+  Selection q_;
   const Wanted& wanted_;
   Selected out_;
 };

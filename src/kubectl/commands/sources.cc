@@ -45,6 +45,28 @@ std::string what_is_not_set(const Json& object) {
   return !version ? "apiVersion not set" : !kind ? "kind not set" : "";
 }
 
+// Empty if there is none. A namespace that is no string would count as absent, and select another object.
+std::string wrong_type_in_metadata(const Json& object) {
+  const auto mismatch = [](const Json& value, const std::string& field, const char* type) {
+    return std::string("json: cannot unmarshal ") + (value.is_boolean() ? "bool" : value.type_name()) +
+           " into Go struct field " + field + " of type " + type;
+  };
+  const Json& metadata = json::find(object, "metadata");
+  if (!metadata.is_object() && !metadata.is_null())
+    return mismatch(metadata, "metadataOnlyObject.metadata", "v1.ObjectMeta");
+  const auto is_text = [](const Json& value) { return value.is_string() || value.is_null(); };
+  for (const std::string name : {"name", "generateName", "namespace"})
+    if (const Json& value = json::find(metadata, name); !is_text(value))
+      return mismatch(value, "ObjectMeta.metadata." + name, "string");
+  for (const std::string name : {"labels", "annotations"}) {
+    const Json& map = json::find(metadata, name);
+    if (!map.is_object() && !map.is_null()) return mismatch(map, "ObjectMeta.metadata." + name, "map[string]string");
+    for (const Json& value : map)
+      if (!is_text(value)) return mismatch(value, "ObjectMeta.metadata." + name, "string");
+  }
+  return "";
+}
+
 // Adds the object that the document `d` is, or the items of a list.
 void add_document(Json& d, const std::string& source, bool validating, Sources& out) {
   if (d.is_null() || (d.is_object() && d.empty())) return;
@@ -76,16 +98,7 @@ void add_document(Json& d, const std::string& source, bool validating, Sources& 
     refuse("Object 'apiVersion'" + is_missing(d));
     return;
   }
-  auto metadata = d.find("metadata");
-  if (metadata != d.end() && !metadata->is_object() && !metadata->is_null()) {
-    std::string_view what = metadata->is_array()     ? "array"
-                            : metadata->is_string()  ? "string"
-                            : metadata->is_boolean() ? "bool"
-                                                     : "number";
-    refuse("json: cannot unmarshal " + std::string(what) +
-           " into Go struct field metadataOnlyObject.metadata of type v1.ObjectMeta");
-    return;
-  }
+  if (const std::string why = wrong_type_in_metadata(d); !why.empty()) return refuse(why);
   std::string kind = json::str(d, "kind");
   if (ends_with(kind, "List") && d.contains("items") && d["items"].is_array()) {
     std::string item_kind = kind.substr(0, kind.size() - 4);
@@ -101,7 +114,8 @@ void add_document(Json& d, const std::string& source, bool validating, Sources& 
                is_missing(item));
         continue;
       }
-      out.objects.push_back({std::move(item), source});
+      if (const std::string why = wrong_type_in_metadata(item); !why.empty()) refuse(why);
+      else out.objects.push_back({std::move(item), source});
     }
     out.single = false;
     return;

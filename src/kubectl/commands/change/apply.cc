@@ -97,7 +97,7 @@ class Apply {
       return plain_error("must specify one of -f and -k");
     server_side_ = f_.boolean("server-side");
     const bool prunes = f_.boolean("prune"), force = f_.boolean("force"), all = f_.boolean("all");
-    const std::string selector = f_.text("selector");
+    const std::string selector(trim(f_.text("selector")));
     if (f_.has("applyset") && !f_.text("applyset").empty()) apply_set_ = TRY(ApplySet::parse(s_, f_.text("applyset")));
     if (prunes && !apply_set_) prune_kinds_ = TRY(prune_kinds(s_));
     if (f_.boolean("force-conflicts") && !server_side_)

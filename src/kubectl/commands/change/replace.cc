@@ -55,14 +55,17 @@ Result<int> run_replace(Session& s) {
     // Checked first, because nothing is created again once a deletion has failed.
     for (const Item& item : items) TRY(require_name(item.name));
     auto timeout = f.duration("timeout").count() ? f.duration("timeout") : std::chrono::minutes(5);
+    // All are deleted before any is waited for, because a claim stays until the workload that uses it is gone.
+    std::vector<std::pair<const Item*, std::string>> deleted;
     for (auto& item : items) {
       auto removed = objects->remove(item.mapping, item.ns, item.name, options);
       if (!removed && removed.error().code == 404) continue;
       if (!removed) return removed.error();
       s.out << item.mapping.singular_name() << " \"" << item.name << "\" deleted"
             << (item.mapping.namespaced ? " from " + item.ns + " namespace" : "") << '\n';
-      TRY(wait_until_gone(*objects, item, json::str(*removed, {"metadata", "uid"}), timeout));
+      deleted.emplace_back(&item, json::str(*removed, {"metadata", "uid"}));
     }
+    for (const auto& [item, uid] : deleted) TRY(wait_until_gone(*objects, *item, uid, timeout));
   }
   for (auto& item : items) {
     if (item.name.empty()) {

@@ -102,6 +102,15 @@ std::vector<Flag> context_flags() {
   };
 }
 
+// A new ~/.kube/config with only this context would hide the node's kubeconfig. An empty name is the current context.
+Status check_is_not_of_node(Session& s, const std::string& name) {
+  const Config shown = TRY(read_config(s));
+  if (!shown.contexts.contains(name.empty() ? shown.current_context : name)) return {};
+  return plain_error(
+      "that context is in the node's kubeconfig, which Skerry rewrites. Copy it first: install -D -m 600 " +
+      kubeconfig::Environment::of_process().node_kubeconfig + " ~/.kube/config");
+}
+
 Result<int> set_context(Session& s) {
   const Flags& f = s.flags;
   const bool current = f.boolean("current");
@@ -111,6 +120,7 @@ Result<int> set_context(Session& s) {
   if (!name.empty() && current) return plain_error("you cannot specify both a context name and --current");
   bool existed = false;
   TRY(modify_config(s, Paths::kRelative, [&](Config& config) -> Status {
+    if (config.empty() && !f.changed("cluster") && !f.changed("user")) TRY(check_is_not_of_node(s, name));
     if (current) name = config.current_context;
     if (name.empty()) return plain_error("no current context is set");
     existed = config.contexts.contains(name);

@@ -8,6 +8,7 @@
 
 #include "delivery/kustomize/kustomize.h"
 #include "kube/api/validate_names.h"
+#include "kube/auth/certificates.h"
 #include "kubectl/commands/create/generator.h"
 #include "kubectl/commands/objects.h"
 #include "kubectl/commands/sources.h"
@@ -16,6 +17,7 @@
 #include "lib/base/user_text.h"
 #include "lib/json/go_format.h"
 #include "lib/json/json_text.h"
+#include "lib/os/files.h"
 
 namespace skerry::kubectl {
 
@@ -84,13 +86,14 @@ class Data {
     if (::stat(path.c_str(), &st) != 0) return plain_error("error reading " + path + ": no such file or directory");
     if (S_ISDIR(st.st_mode)) {
       if (!key.empty()) return plain_error("cannot give a key name for a directory path");
-      std::vector<std::string> names;
-      std::error_code ec;
-      for (auto& e : std::filesystem::directory_iterator(path, ec))
-        if (e.is_regular_file(ec) && !e.is_symlink(ec)) names.push_back(e.path().filename());
-      std::sort(names.begin(), names.end());
-      for (auto& name : names) {
-        auto text = TRY(read_text(path + "/" + name, s_.in));
+      auto names = os::list_directory(path);
+      if (!names) return plain_error("error listing files in " + path + ": " + names.error().message);
+      std::ranges::sort(*names);
+      for (const std::string& name : *names) {
+        const std::string file = path + "/" + name;
+        if (::lstat(file.c_str(), &st) != 0) return errno_error("error reading " + file, errno);
+        if (!S_ISREG(st.st_mode)) continue;
+        auto text = TRY(read_text(file, s_.in));
         TRY(add(name, std::move(text)));
       }
       return {};
@@ -221,6 +224,8 @@ Result<int> run_tls(Session& s) {
   if (!certificate) return plain_error("tls: failed to find any PEM data in certificate input");
   if (key.find("PRIVATE KEY-----") == std::string::npos)
     return plain_error("tls: failed to find any PEM data in key input");
+  if (key.contains("ENCRYPTED")) return plain_error("tls: failed to parse private key");
+  if (!auth::key_matches(cert, key)) return plain_error("tls: private key does not match public key");
   return finish_secret(s, name, "kubernetes.io/tls", {{"tls.crt", cert}, {"tls.key", key}});
 }
 

@@ -69,7 +69,10 @@ Result<int> to_pod(Session& session, const CopyPlace& from, const CopyPlace& to)
   RemoteCommand probe = side.command({"test", "-d", to.path});
   probe.on_out = probe.on_err = [](std::string_view) { return true; };
   auto is_directory = run_remote(session, probe);
-  if (is_directory && *is_directory == 0) destination = clean_path(to.path + "/" + base_name(clean_path(from.path)));
+  // "dir/." stands for the directory's content.
+  const bool is_content = from.path.ends_with("/.") || from.path.ends_with("/./");
+  if (is_directory && *is_directory == 0 && !is_content)
+    destination = clean_path(to.path + "/" + base_name(clean_path(from.path)));
   std::vector<std::string> words = {"tar", "-xmf", "-"};
   if (session.flags.boolean("no-preserve")) words = {"tar", "--no-same-permissions", "--no-same-owner", "-xmf", "-"};
   std::string folder = parent_path(destination);
@@ -85,6 +88,12 @@ Result<int> to_pod(Session& session, const CopyPlace& from, const CopyPlace& to)
   if (!code) return code.error();
   if (!packed) return packed.error();
   return finish_remote(session, *code);
+}
+
+// A shell script that sends the archive without its first `skipped` bytes, and fails if tar or tail does.
+std::string resumed_tar(const std::string& path, uint64_t skipped) {
+  return "exec 3>&1; code=$({ { tar cf - " + shell_quoted(path) + "; echo $? >&4; } | tail -c+" +
+         std::to_string(skipped + 1) + " >&3; } 4>&1) && exit $code";
 }
 
 Result<int> from_pod(Session& session, const CopyPlace& from, const CopyPlace& to) {
@@ -112,8 +121,7 @@ Result<int> from_pod(Session& session, const CopyPlace& from, const CopyPlace& t
   };
   for (int64_t attempt = 0;; attempt++) {
     std::vector<std::string> words = {"tar", "cf", "-", from.path};
-    if (retries != 0)
-      words = {"sh", "-c", "tar cf - " + shell_quoted(from.path) + " | tail -c+" + std::to_string(received + 1)};
+    if (retries != 0) words = {"sh", "-c", resumed_tar(from.path, received)};
     RemoteCommand remote = side.command(words);
     remote.on_out = take;
     remote.on_err = writer_to(session.out);
@@ -122,7 +130,7 @@ Result<int> from_pod(Session& session, const CopyPlace& from, const CopyPlace& t
     if (!broken.message.empty()) return broken;
     if (code && *code == 0 && target.complete()) return 0;
     if (code && *code != 0) return finish_remote(session, *code);
-    // The exit code of a pipeline is that of tail. If tar ended and sent nothing new, another attempt is no use.
+    // If tar ended and sent nothing new, another attempt is no use.
     if (code && received == before) return end_of_input();
     if (retries == 0 || (retries > 0 && attempt >= retries)) {
       if (retries > 0) session.err << "Dropping out copy after " << retries << " retries\n";

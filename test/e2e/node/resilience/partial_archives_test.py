@@ -30,7 +30,7 @@ SETUP = """mkdir /whole /cut /first; for d in whole cut; do echo 1 >/$d/a; echo 
 echo '#!/bin/sh
 if [ $3 = /cut ]; then /bin/tar "$@" | head -c 1536; else /bin/tar "$@"; fi' >/first/tar
 echo '#!/bin/sh
-exec /bin/sh -c "/first/$2"' >/first/sh
+exec /bin/sh -c "tar() { /first/tar \\"\\$@\\"; }; $2"' >/first/sh
 chmod +x /first/sh /first/tar; exec sleep 3600"""
 server.until("the pod is admitted", lambda: server.admin("POST", PODS, {"metadata": {"name": "p"}, "spec": {"containers": [{
     "name": "c", "image": "skerry.local/busybox:1", "command": ["/bin/sh", "-c", SETUP],
@@ -42,4 +42,10 @@ for flags in [], ["--retries=-1"]:
     check(sorted(os.listdir(target)) == ["a", "b"], f"kubectl cp {flags} copies a directory")
     result = sh(*server.command("cp", *flags, "p:/cut", target + "-cut"), check=False, timeout=120)
     check(result.returncode != 0 and "unexpected EOF" in result.stderr, f"and fails if files are missing: {result.stderr}")
+    result = sh(*server.command("cp", *flags, "p:/missing", target + "-missing"), check=False, timeout=120)
+    check(result.returncode != 0, "or if the source does not exist")
+for source, listed in ("/.", ["a", "b"]), ("/", ["copy0"]):
+    server.kubectl("exec", "p", "--", "/bin/sh", "-c", "rm -rf /html; mkdir /html")
+    server.kubectl("cp", f"{server.dir}/copy0{source}", "p:/html")
+    check(server.kubectl("exec", "p", "--", "ls", "/html").split() == listed, f"copy0{source} arrives as {listed}")
 done()
