@@ -59,13 +59,17 @@ Result<ImageConfig> parse_image_config(std::string_view text) {
 
 // Threads of this process and other processes, one after the other.
 struct ImageStore::WriteLock {
-  explicit WriteLock(ImageStore& store)
-      : lock(store.unpack_mutex_),
-        file(::open((store.directory_ + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)) {
+  explicit WriteLock(ImageStore& store) : lock(store.unpack_mutex_), file(open_file(store)) {
     while (file && flock(file.get(), LOCK_EX) != 0 && errno == EINTR) {
     }
   }
-  std::lock_guard<std::mutex> lock;
+  WriteLock(ImageStore& store, std::try_to_lock_t tag) : lock(store.unpack_mutex_, tag), file(open_file(store)) {
+    if (lock && file && flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) lock.unlock();
+  }
+  static int open_file(const ImageStore& store) {
+    return ::open((store.directory_ + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  }
+  std::unique_lock<std::mutex> lock;
   os::Fd file;
 };
 
@@ -217,16 +221,19 @@ void ImageStore::hold(const std::vector<std::string>& layers) {
 }
 
 void ImageStore::release(const std::vector<std::string>& layers) {
-  WriteLock write_lock(*this);  // an image being added counts on the layers it found
+  // An image being added counts on the layers it found. That can take minutes, for which no pod may wait.
+  const WriteLock write_lock(*this, std::try_to_lock);
   std::lock_guard lock(mutex_);
   refresh_locked();
   for (const std::string& layer : layers)
     if (auto it = holds_.find(layer); it != holds_.end() && --it->second <= 0) holds_.erase(it);
-  collect_locked();
+  if (write_lock.lock) collect_locked();
+  else is_collection_due_ = true;
 }
 
 // Removes layers and blobs that nobody names.
 void ImageStore::collect_locked() {
+  is_collection_due_ = false;
   if (role_ != Role::kCollector) return;
   std::set<std::string> wanted;
   for (const auto& [id, stored] : images_) wanted.insert(stored.layers.begin(), stored.layers.end());
@@ -347,6 +354,7 @@ Result<ImageInfo> ImageStore::add(const NewImage& image) {
     if (names.first.empty() && names.second.empty()) images_.erase(info.id);
     return saved.error();
   }
+  if (is_collection_due_) collect_locked();
   return info;
 }
 

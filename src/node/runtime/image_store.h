@@ -123,6 +123,7 @@ class ImageStore {
   std::set<std::string> pinned_by_tag_;  // IDs that have got their pin with a tag, since pin() was last called
   std::set<std::string> whole_;          // layers that were read or unpacked
   uint64_t next_temporary_ = 0;
+  bool is_collection_due_ = false;
 };
 
 }  // namespace skerry::runtime

@@ -1,7 +1,9 @@
 #include "node/runtime/pull.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -181,7 +183,13 @@ TEST_CASE("pull: an image for this platform, with a token, layers shared and rem
   CHECK((*guest)->remove(info->id));
   CHECK(s.store->list().empty());
   CHECK(os::list_directory(s.path + "/images/layers")->size() == 1);
-  s.store->release(layers);
+  {
+    const os::Fd import(open((s.path + "/images/lock").c_str(), O_RDWR | O_CLOEXEC));
+    REQUIRE(flock(import.get(), LOCK_EX) == 0);
+    s.store->release(layers);  // It does not wait for an import, which may count on those layers.
+    CHECK(os::list_directory(s.path + "/images/layers")->size() == 1);
+  }
+  s.store->release({});
   CHECK(os::list_directory(s.path + "/images/layers")->empty());
   CHECK(*os::list_directory(s.path + "/images/blobs/sha256") == std::vector<std::string>{".twins"});
   CHECK(os::list_directory(s.path + "/images/blobs/sha256/.twins")->empty());
