@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 
 #include "lib/base/disk_info.h"
@@ -46,9 +47,13 @@ void rotate_logs(runtime::Runtime& runtime, const AgentOptions& options,
     if (c.state != runtime::ContainerState::kRunning) continue;
     const std::string path = log_file(c);
     struct stat st {};
-    if (path.empty() || ::stat(path.c_str(), &st) != 0 || st.st_size < options.container_log_max_bytes) continue;
+    if (path.empty()) continue;
     const auto slash = path.rfind('/');
     const std::string directory = path.substr(0, slash), prefix = path.substr(slash + 1) + ".";
+    // Somebody has deleted or moved it, and the old file would grow without limit. The next pass repeats a failure.
+    if (::stat(path.c_str(), &st) != 0 && errno == ENOENT && make_directories(directory, 0755))
+      (void)runtime.reopen_log(c.id);
+    if (st.st_size < options.container_log_max_bytes) continue;
     auto rotated = rotated_logs(directory, prefix);
     const std::string target =
         path + "." + next_rotation(rotated.empty() ? "" : rotated.back().substr(prefix.size()), time_suffix);

@@ -139,7 +139,7 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
       std::string missing;
       sub_path = expand(expression, [&](std::string_view variable) {
         auto v = find_variable(in.environment, variable);
-        if (!v) missing = variable;
+        if (!v || v->empty()) missing = variable;
         return v;
       });
       if (!missing.empty())

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 
 #include "kube/api/pod.h"
 #include "kube/api/quantity.h"
@@ -16,6 +17,7 @@
 #include "lib/os/links.h"
 #include "node/common/files.h"
 #include "node/common/node_metrics.h"
+#include "node/common/qos.h"
 #include "node/sync/pod_certificates.h"
 #include "node/volumes/driven.h"
 #include "node/volumes/payloads.h"
@@ -144,6 +146,7 @@ void Volumes::project_from(PodCertificates& certificates, const Mirror& mirror) 
 }
 
 Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
+  static constexpr std::array kFileKinds{"configMap", "secret", "downwardAPI", "projected"};
   Context context{.pod = pod,
                   .facts = facts,
                   .lookup = lookup,
@@ -154,9 +157,11 @@ Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, c
                   .out = {}};
   TRY(make_directories(pods_directory_, 0750));
   TRY(make_directories(pod_directory(context.uid), 0750));
-  std::optional<Error> unknown;
+  std::optional<Error> unknown, failed;
   for (auto& volume : json::array_or_empty(json::find(pod, {"spec", "volumes"}))) {
     const std::string name = json::str(volume, "name");
+    // The tokens and certificates of a running pod have to be renewed although another of its volumes fails.
+    if (failed && std::ranges::none_of(kFileKinds, [&](const char* kind) { return volume.contains(kind); })) continue;
     const Stopwatch stopwatch;
     auto path = set_up_one(context, volume);
     if (metrics_ != nullptr) metrics_->record_inline_volume(volume, path, stopwatch.elapsed_s());
@@ -168,9 +173,10 @@ Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, c
     }
     Error e = path.error();
     e.message = "MountVolume.SetUp failed for volume \"" + name + "\" : " + e.message;
-    if (!e.is(Reason::kServiceUnavailable)) return e;
-    if (!unknown) unknown = std::move(e);  // the others ask for what they need meanwhile
+    std::optional<Error>& first = e.is(Reason::kServiceUnavailable) ? unknown : failed;
+    if (!first) first = std::move(e);  // the others ask for what they need meanwhile
   }
+  if (failed) return *failed;
   if (unknown) return *unknown;
   return std::move(context.out);
 }
@@ -222,7 +228,8 @@ Status Volumes::add_projected(Context& context, const Json& projected, Payload& 
   const mode_t mode = default_mode_of(projected);
   const auto add_credential = [&](const std::string& path, std::string data) {
     const bool own = context.fs_group || context.fs_user;
-    if (!path.empty()) out[path] = {std::move(data), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
+    if (!path.empty())
+      out[clean_path(path)] = {std::move(data), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
   };
   for (auto& source : json::array_or_empty(json::find(projected, "sources"))) {
     if (const Json& s = json::find(source, "configMap"); s.is_object()) {
@@ -274,10 +281,8 @@ Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::strin
   if (medium == "Memory") {
     std::string options = "mode=1777";  // the default of tmpfs, which kubelet keeps
     int64_t limit = api::Quantity::from_json(json::find(source, "sizeLimit")).value();
-    auto limits = api::pod_limits(context.pod);
-    if (auto it = limits.find("memory");
-        it != limits.end() && it->second.value() > 0 && (limit == 0 || it->second.value() < limit))
-      limit = it->second.value();
+    if (const int64_t of_pod = pod_resources(context.pod).memory_limit_bytes.value_or(0); of_pod > 0)
+      limit = limit == 0 ? of_pod : std::min(limit, of_pod);
     if (limit > 0) options += ",size=" + std::to_string(limit);
     const std::string path = place_for_tmpfs(context.uid, "tmpfs") + "/" + name;
     TRY(mount_tmpfs(path, options, 01777));

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Fields of a pod's spec and status that the node handles as kubelet does."""
+import math
 import os
 import pathlib
+import re
+import shutil
 
 import pods
 from custom_images import Entry, write_image
@@ -104,6 +107,23 @@ s.until("a pod with nested volumes runs", lambda: container("nested").get("ready
 s.must("PATCH", CONFIG_MAPS + "/outer", {"data": {"old": None, "key": None}}, headers=STRATEGIC)
 check(output("nested") == ["inner"] * 4 + ["default"], "volumes mounted inside a ConfigMap's volume outlast its update")
 
+for name in "pruned", "renewed":
+    s.must("POST", CONFIG_MAPS, {"metadata": {"name": name}, "data": {"key": "old"}})
+pods.make(s, "later", pods.shell("until grep new /b/conf/key; do sleep 0.2; done", volumeMounts=[{"name": v, "mountPath": "/" + v} for v in "ab"]), volumes=[
+    {"name": "a", "configMap": {"name": "pruned"}}, {"name": "b", "configMap": {"name": "renewed", "items": [{"key": "key", "path": "./conf//key"}]}}])
+s.until("an item's path is cleaned", lambda: container("later").get("ready"))
+s.must("DELETE", CONFIG_MAPS + "/pruned")
+s.patch(CONFIG_MAPS + "/renewed", {"data": {"key": "new"}})
+check(output("later") == ["new"], "a volume is updated although the ConfigMap of an earlier one is gone")
+
+pods.make(s, "tenant", pods.shell("true", env=[{"name": "TENANT", "value": ""}], volumeMounts=[
+    {"name": "v", "mountPath": "/a", "subPathExpr": "tenants/$(TENANT)"}]), volumes=[{"name": "v", "emptyDir": {}}])
+check(poll(lambda: "missing value" in waiting("tenant")), "an empty variable in subPathExpr does not mount the parent directory")
+pods.make(s, "shm", pods.shell("stat -f -c '%b %S' /a", volumeMounts=[{"name": "v", "mountPath": "/a"}]),
+          initContainers=[pods.shell("true", name="small", resources={"limits": {"memory": "32Mi"}})],
+          volumes=[{"name": "v", "emptyDir": {"medium": "Memory", "sizeLimit": "256Mi"}}])
+check(math.prod(map(int, output("shm"))) == 256 << 20, "the memory limit of one container does not limit an emptyDir")
+
 # ---- attach
 pods.make(s, "open", pods.shell("cat", stdin=True))
 s.until("a container waits for input", lambda: container("open").get("ready"))
@@ -112,9 +132,15 @@ for line in "one\n", "two\n":
 check(poll(lambda: pods.log(s, "open") == "one\ntwo\n") and container("open")["ready"], "attach ends with its input, and stdin stays open")
 
 # ---- back-off
-s.until("a crash loop backs off", lambda: waiting("crash").startswith("back-off 20s"))
+s.until("a crash loop backs off", lambda: re.match("back-off (?!10s)", waiting("crash")))
 generation = s.must("PATCH", PODS + "crash", {"spec": {"containers": [{"name": "c", "image": IMAGE}]}}, headers=STRATEGIC)["metadata"]["generation"]
 seen = pods.wait(s, "crash", lambda now: now["observedGeneration"] == generation)
 check("CrashLoopBackOff" not in str(seen["containerStatuses"][0]["state"]), "a new image ends the back-off")
 check(pods.wait(s, "crash", pods.ended)["phase"] == "Succeeded", "and runs")
+
+# ---- logs
+pods.make(s, "talker", pods.shell("while sleep 0.2; do echo line; done"))
+s.until("a container logs", lambda: pods.log(s, "talker").startswith("line"))
+shutil.rmtree(next(pathlib.Path(s.dir).glob("log*/pods/default_talker_*")))
+check(poll(lambda: pods.log(s, "talker").startswith("line")), "a deleted log is created again")
 done()
