@@ -6,6 +6,7 @@
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
+#include "app/config/salvage.h"
 #include "app/config/snapshot_settings.h"
 #include "app/node/sealing.h"
 #include "app/node/upgrading.h"
@@ -132,10 +133,23 @@ Status restore_by_command(const Snapshots& snapshots, const Options& options, co
   return {};
 }
 
+// The default directory may be empty or outdated if the installed service has its own in a flag or variable.
+Status check_is_directory_of_service(const Options& options) {
+  if (options.given("data-dir") || options.given("config")) return {};
+  std::string hint;
+  for (const Service& service : find_services()) {
+    const std::string directory = salvage(service).layout.data_dir;
+    if (directory == layout_of(options).data_dir) return {};
+    if (service.command != "agent") hint = "the service " + service.name + " uses --data-dir " + directory;
+  }
+  return hint.empty() ? Status() : Error(Reason::kBadRequest, hint + ". Pass that flag, and its other snapshot flags");
+}
+
 Status run_verb(const Options& options) {
   const auto words = options.rest();
   const std::string verb = words.empty() ? "" : words[0];
   const size_t names = words.empty() ? 0 : words.size() - 1;
+  if (verb == "restore" || verb == "save") TRY(check_is_directory_of_service(options));
   SystemClock clock;
   const Snapshots snapshots(cluster_options(options), layout_of(options), clock);
   if (verb == "salvage" && names == 0) return salvage_snapshot(snapshots);

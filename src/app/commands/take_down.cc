@@ -110,6 +110,25 @@ Status check_spares(const Layout& target, const Service& other) {
                                         other.name);
 }
 
+// Other container engines use the same names in /run. Skerry's runtime also creates "s".
+Status check_run_dir_is_own(const Layout& layout) {
+  const auto has = [&](const char* entry) { return os::exists(layout.run_dir + entry); };
+  if (was_used_by_skerry(layout.data_dir) || has("/s") || !(has("/netns") || has("/crun") || has("/c"))) return {};
+  return Error(Reason::kBadRequest, layout.run_dir + " holds another program's files. Check --run-dir");
+}
+
+// The defaults stand in for a configuration file that cannot be read, and they may be those of another instance.
+Status check_config_tells_data_dir(const Salvaged& settings, const std::vector<Service>& services) {
+  const Salvaged defaults = salvage({}, {});
+  const auto is_its_file = [&](const Service& service) { return salvage(service).config == settings.config; };
+  if (settings.complaint.empty() || settings.config == defaults.config || settings.config == "/dev/null" ||
+      settings.layout.data_dir != salvage({"--config", "/dev/null"}, {}).layout.data_dir ||
+      std::ranges::any_of(services, is_its_file))
+    return {};
+  return Error(Reason::kBadRequest,
+               settings.complaint + ". Choose a service with --service, or a data directory with --data-dir");
+}
+
 // Does the process see the files that we see?
 bool same_mounts(const std::string& pid) {
   struct stat theirs {
@@ -185,7 +204,7 @@ bool wants_help(const Args& args) {
 Result<Targets> find_targets(const Args& all_args) {
   std::vector<std::string> names;
   const Args args = TRY(take_service(all_args, names));
-  TRY(check_flags(args));
+  const Options flags = TRY(check_flags(args));
   const auto environment = process_environment();
   std::vector<Service> services = find_services();
 
@@ -199,6 +218,8 @@ Result<Targets> find_targets(const Args& all_args) {
   const bool described = describes_one(args, environment);
   if (described || names.empty()) {
     Salvaged settings = salvage(args, environment);
+    if (flags.source("data-dir").empty() && !environment.contains("SKERRY_DATA_DIR"))
+      TRY(check_config_tells_data_dir(settings, services));
     // By default: whatever is configured, if there is anything of it.
     if (described || os::exists(settings.layout.data_dir) || os::exists(settings.layout.run_dir))
       target_for(std::move(settings));
@@ -233,8 +254,10 @@ Result<Targets> find_targets(const Args& all_args) {
     TRY(add_service(target, std::move(service), std::move(settings), described));
   }
   for (const Target& target : out.targets)
-    if (!target.is_installed())
+    if (!target.is_installed()) {
       for (const Service& other : out.others) TRY(check_spares(target.settings.layout, other));
+      TRY(check_run_dir_is_own(target.settings.layout));
+    }
   return out;
 }
 

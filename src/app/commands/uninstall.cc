@@ -368,7 +368,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (has_own_data && !complaints.list().empty() && os::exists(layout.data_dir) && !os::exists(layout.lock_file()))
       complaints.add(os::write_file_atomic(layout.lock_file(), "", 0600));
     remove.entries(layout.run_dir, kRunEntries);
-    remove_logs(target.settings.log_dir, found.others, remove);
+    if (has_own_data) remove_logs(target.settings.log_dir, found.others, remove);
   }
   std::string executable = os::own_executable();
   if (!complaints.list().empty()) {

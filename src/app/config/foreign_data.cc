@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <vector>
 
 #include "app/config/k3s_files.h"
@@ -18,14 +19,16 @@ bool may_be_own(const std::string& entry) {
 }  // namespace
 
 bool was_used_by_skerry(const std::string& data_dir) {
-  return std::ranges::any_of(std::array{"/lock", "/images/lock", "/server/tls", "/agent/node-password"},
+  std::error_code ignored;  // In /var and /run, "lock" is a directory or a link.
+  return std::filesystem::is_regular_file(data_dir + "/lock", ignored) ||
+         std::ranges::any_of(std::array{"/images/lock", "/server/tls", "/agent/node-password"},
                              [&](const char* own) { return os::exists(data_dir + own); });
 }
 
 std::string foreign_data_in(const std::string& data_dir) {
   if (holds_k3s_data(data_dir)) return "k3s's data";
   if (was_used_by_skerry(data_dir)) return "";
-  for (const std::string name : {"containers", "images"}) {
+  for (const std::string name : {"containers", "images", "sandboxes", "history", "telemetry"}) {
     const auto entries = os::list_directory(data_dir + "/" + name).value_or(std::vector<std::string>());
     if (!std::ranges::all_of(entries, may_be_own)) return "other files in its directory " + name;
   }

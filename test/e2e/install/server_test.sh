@@ -42,6 +42,11 @@ says "node m is Ready"
 ready || fail "the node is not Ready when install.sh has ended"
 [ "$(kubectl_of m get node m -o 'jsonpath={.metadata.labels.rack} {.metadata.labels.site}')" = "7 quay" ] || fail "flags did not arrive"
 [ "$(on m env HOME=/tmp/home kubectl get node m -o name 2>&1)" = node/m ] || fail "the link kubectl: $(on m env HOME=/tmp/home kubectl get node m 2>&1)"
+set_namespace() { on m env HOME=/tmp/home kubectl config set-context --current -n shop 2>&1; }
+out=$(set_namespace) && fail "the node's context was changed: $out"
+on m env HOME=/tmp/home sh -c "${out##*Copy it first: }" && set_namespace || fail "the remedy does not work: $out"
+on m env HOME=/tmp/home kubectl get node m || fail "the copied kubeconfig does not work"
+on m rm -r /tmp/home/.kube
 [ "$(on m stat -c %a /etc/skerry/skerry.env)" = 600 ] || fail "the environment file can be read by others"
 on m skerry token | grep -q 'a"secret"$tok`en' || fail "the token did not arrive: $(on m skerry token)"
 on m cat /proc/"$(main_pid)"/environ | tr '\0' '\n' | grep -qx 'NO_PROXY=10.0.0.0/8' || fail "proxy settings did not arrive"
@@ -154,7 +159,7 @@ same "$work/before.kernel" "$work/killed.kernel" "killall"
 out=$(on m skerry-killall.sh 2>&1) || fail "killall again: $out"
 
 step "uninstall spares the service unless it is named"
-for slip in --service=lab --service= --instance=lab "-data-dir /var/lib/lab"; do
+for slip in --service=lab --service= --instance=lab --config=/etc/skerry/lab.yml "-data-dir /var/lib/lab"; do
   # shellcheck disable=SC2086
   out=$(on m skerry uninstall $slip 2>&1) && fail "uninstall $slip: $out"
   says "service"

@@ -121,6 +121,7 @@ for below in ("", "/images"):
           "a link to a disk that is not mounted stops the start: " + start.stderr.strip())
 
 for number, (file, found) in enumerate((("containers/shop/orders", "directory containers"), ("images/logo", "directory images"),
+                                       ("sandboxes/a/b", "directory sandboxes"), ("history/2024.csv", "directory history"),
                                        ("server/cred/passwd", "k3s's data"))):
     data = f"{TOP}/shared{number}"
     (theirs := pathlib.Path(data, file)).parent.mkdir(parents=True)
@@ -134,7 +135,13 @@ for number, (file, found) in enumerate((("containers/shop/orders", "directory co
 (theirs := pathlib.Path(TOP, "mistyped/server/orders")).parent.mkdir(parents=True)
 theirs.touch()
 flags[1] = TOP + "/mistyped"
+os.mkdir(TOP + "/mistyped/lock")
+for other in "log/pods/theirs", "engine/netns/vpn":
+    os.makedirs(f"{TOP}/{other}")
 check("Skerry has not used it" in sh(SKERRY, "uninstall", *flags).stdout and theirs.exists(), "uninstall deletes nothing in a mistyped directory")
+check(os.path.exists(TOP + "/log/pods/theirs"), "and no logs")
+refused = sh(SKERRY, "killall", *flags, "--run-dir", TOP + "/engine", check=False)
+check("another program's files" in refused.stderr and os.path.exists(TOP + "/engine/netns/vpn"), "killall refuses a mistyped run directory")
 sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
 listed = Server(net=False, data=TOP + "/listed")
 check(listed.alive(), "the directories that `skerry images` has created are not another program's")
