@@ -296,7 +296,17 @@ check_join() {
 
 # Was nothing said that configures the service? Then what is there is kept.
 says_nothing() {
-  [ $# -eq 0 ] && [ -z "${INSTALL_SKERRY_EXEC:-}${INSTALL_SKERRY_TYPE:-}" ] && [ -z "$(setting_names)" ]
+  [ $# -eq 0 ] && [ -z "${INSTALL_SKERRY_EXEC:-}${INSTALL_SKERRY_TYPE:-}" ] && ! has_setting_variable
+}
+# A mistyped variable must not replace the configuration of the service.
+has_setting_variable() {
+  for variable in $(setting_names); do
+    case $variable in
+      SKERRY_WITNESS_* | K3S_CONFIG_FILE | K3S_DATA_DIR | K3S_SELINUX | K3S_VPN_AUTH | K3S_VPN_AUTH_FILE) return 0 ;;
+      SKERRY_*) ! is_setting "${variable#SKERRY_}" || return 0 ;;
+    esac
+  done
+  return 1
 }
 
 # The names of the environment variables that are not empty.
@@ -871,19 +881,37 @@ install_executable() {
   [ "$from_k3s" = true ] || install_images
 }
 
+# The absolute paths that the service gets for a setting from its flags, and then from its variables.
+given_paths() { # FLAGS VARIABLE
+  if [ "$keep" = true ]; then cat "$(service_file "$name")"; else printf '%s\n' "${unit_args:-}"; fi |
+    sed -nE "s/.* --?($1)[ =](\"(\/[^\"]*)\"|(\/[^ \"]*)).*/\3\4/p"
+  if [ "$keep" = true ]; then as_root cat "/etc/skerry/$name.env" 2>/dev/null; else assignment_of "SKERRY_$2"; fi |
+    sed -n "s/^SKERRY_$2=\"\{0,1\}\(\/[^\"]*\).*/\1/p"
+}
+# The directory of a setting, which may also be in Skerry's configuration files. Empty if nothing names it.
+directory_setting() { # SETTING FLAGS VARIABLE
+  config=$(given_paths 'config|c' CONFIG_FILE | sed -n 1p)
+  {
+    given_paths "$2" "$3"
+    as_root sh -c 'cat "$1" "$1".d/*.y*ml 2>/dev/null' sh "${config:-/etc/skerry/config.yaml}" |
+      sed -n "s/^$1: *[\"']\{0,1\}\(\/[^\"'#]*[^\"'#[:space:]]\).*/\1/p" | tail -n 1
+  } | sed -n 1p
+}
+
 # An air-gap archive has images beside the executable.
 install_images() {
   images=$(awk '{n = $2; sub(/^\*/, "", n); if (n ~ /^images\/[A-Za-z0-9._+-]+$/) print n}' "$work/SHA256SUMS")
   [ -n "$images" ] || return 0
   case $release in /*) from=$release ;; file://*) from=${release#file://} ;; *) return 0 ;; esac
-  data_dir=${SKERRY_DATA_DIR:-/var/lib/skerry}
+  data_dir=$(directory_setting data-dir 'data-dir|d' DATA_DIR) images_dir=$(directory_setting images-dir images-dir IMAGES_DIR)
+  images_dir=${images_dir:-${data_dir:-/var/lib/skerry}/agent/images}
   for image in $images; do
     [ -f "$from/$image" ] || continue
     [ "$(sum_of "$from/$image")" = "$(sum_for "$image")" ] || die "$from/$image does not match SHA256SUMS: refused"
-    if same_content "$from/$image" "$data_dir/agent/$image"; then continue; fi
-    as_root sh -c 'umask 077; mkdir -p "$1"' sh "$data_dir/agent/images"
-    put "$from/$image" "$data_dir/agent/$image" 644
-    say "copied ${image#images/} to $data_dir/agent/images"
+    if same_content "$from/$image" "$images_dir/${image#images/}"; then continue; fi
+    as_root sh -c 'umask 077; mkdir -p "$1"' sh "$images_dir"
+    put "$from/$image" "$images_dir/${image#images/}" 644
+    say "copied ${image#images/} to $images_dir"
     [ "$unsigned_images" != true ] || warn "$image matches SHA256SUMS, but no signature covers it"
   done
 }

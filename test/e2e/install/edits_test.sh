@@ -33,7 +33,27 @@ grep -q HTTPS_PROXY "$etc/skerry.env" || fail "the proxy was not added"
 uninstall
 is_gone "$etc" "$unit" "$root"/usr/local/bin/*
 
-step "so are those of an install.sh that kept no record"
+step "a variable that is no setting keeps the configuration"
+install -- server --data-dir /var/lib/moved
+install SKERRY_VERSION=v1.1.0 K3S_VERSION=v1
+grep -q /var/lib/moved "$unit" || fail "the unit was replaced: $out"
+
+step "an air-gap upgrade puts its images into that service's data directory"
+release "$root/tmp/release" v1.1.0 "$skerry"
+mkdir "$root/tmp/release/images"
+(cd "$root/tmp/release" && echo image >images/app.tar && sha256sum images/app.tar >>SHA256SUMS)
+install INSTALL_SKERRY_SKIP_DOWNLOAD= INSTALL_SKERRY_SIGNATURE=skip SKERRY_RELEASE_URL=/tmp/release
+says "copied app.tar to /var/lib/moved/agent/images"
+
+step "a snapshot is not restored into a directory that the service does not use"
+out=$(on m skerry snapshot restore latest 2>&1) && fail "a snapshot was restored: $out"
+says "uses --data-dir /var/lib/moved"
+is_gone "$data"
+on m skerry snapshot restore latest --data-dir /var/lib/moved
+[ -e "$root/var/lib/moved/lock" ] || fail "the flag is not accepted"
+uninstall
+
+step "unedited files of an install.sh that kept no record are removed"
 install -- server
 rm "$etc/installed.sha256"
 uninstall

@@ -205,6 +205,11 @@ for shell in dash "busybox ash"; do
   [ "$(installed)" = "$sum2" ] || fail "the air-gap archive did not install"
   [ "$(on m stat -c '%a %U %G' /usr/local/bin/skerry)" = "755 root root" ] || fail "the executable is not root's"
   on m cmp /tmp/release/images/app.tar /var/lib/skerry/agent/images/app.tar || fail "the images were not copied"
+  echo 'data-dir: "/mnt/skerry" # a disk' >"$root/tmp/moved.yaml"
+  for flag in --data-dir=/mnt/skerry --config=/tmp/moved.yaml; do
+    out=$(on m INSTALL_SKERRY_SKIP_ENABLE=true $shell /tmp/release/install.sh server $flag 2>&1)
+    on m rm /mnt/skerry/agent/images/app.tar || fail "the images are not in the service's data directory: $out"
+  done
   echo x >>"$root/tmp/release/images/app.tar"
   out=$(on m INSTALL_SKERRY_SKIP_ENABLE=true $shell /tmp/release/install.sh 2>&1)
   rc=$?
