@@ -195,6 +195,7 @@ class ApplicationPass {
   bool restores_edits() const;
   Result<Comparison> compare_keeping_edits(Release::Item item, bool mend);
   Status compare_with_restored_values();
+  Result<bool> spares_hook(const Release::Item& item, const Json& live, bool dry_run);
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
   bool may_replace_hook(const Release::Item& item, const Json& live, bool is_rerun) const;
   Result<Health> update_lasting_hook(const Release::Item& item);

@@ -32,6 +32,9 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   if (failed) return Health{Health::kDegraded, "it has failed", true};
   if (!live.is_null() && !runs_to_completion(id) && leaves_existing_hook(object, live)) return Health();
   TRY(account_.check_claim(live));
+  if (const Release::Item* item = current_ ? item_with_id(*current_, id) : nullptr;
+      item != nullptr && TRY(spares_hook(*item, live, /*dry_run=*/false)))
+    return Health();
   if (!live.is_null() && must_delete_earlier_hook(object, live)) {
     TRY(account_.remove(live));
     return Health{Health::kProgressing, "the hook of an earlier run is being deleted"};

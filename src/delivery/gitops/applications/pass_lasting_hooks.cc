@@ -26,12 +26,16 @@ std::string ApplicationPass::manifest_mark(const Release::Item& item) const {
   return self_.uid + kManifestMark + shared_.releases.digest(item.text);
 }
 
+// Whether it is a CRD that stays as it is, like one that is no hook.
+Result<bool> ApplicationPass::spares_hook(const Release::Item& item, const Json& live, bool dry_run) {
+  if (!item.id.is_crd() || live.is_null() || !TRY(account_.spare_crd(item, live, {}))) return false;
+  if (!dry_run) tell(true, "HookNotUpdated", item.id.text() + ": its objects could lose fields");
+  return true;
+}
+
 // Values that were edited in the cluster stay, such as a rotated password.
 Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
-  if (item.id.is_crd() && !live.is_null() && TRY(account_.spare_crd(item, live, {}))) {
-    if (!dry_run) tell(true, "HookNotUpdated", item.id.text() + ": its objects could lose fields");
-    return live;
-  }
+  if (TRY(spares_hook(item, live, dry_run))) return live;
   Json object = item.object();
   if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
   Json before;

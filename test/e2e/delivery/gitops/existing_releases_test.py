@@ -153,6 +153,8 @@ check(fields_of("carts") == OTHER, "is applied")
 install("hooked", rollback=True)
 s.becomes("an upgrade with a larger CRD as a hook fails", "RolledBack", s.push(chart("hooked", hook_crd(LARGE), failing)), "hooked")
 check(fields_of("hooks") == LARGE, "its rollback keeps the field too")
+s.becomes("the commit is reverted", "Synced", s.push(chart("hooked", hook_crd(SMALL), config_map("reverted"))), "hooked")
+check(fields_of("hooks") == LARGE, "and the hook, which runs again, keeps it")
 s.becomes("a changed hook", "Synced", s.push(chart("hooked", hook_crd(SMALL + ["color"]))), "hooked")
 check(fields_of("hooks") == OTHER, "is applied")
 
