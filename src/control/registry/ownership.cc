@@ -30,7 +30,8 @@ class RowVersions final : public api::Versions {
   Json convert(const Json& object, const std::string& api_version) const override {
     const api::Resource *from = find(json::str(object, "apiVersion")), *to = find(api_version);
     if (from == nullptr || to == nullptr || !converted_) return object;
-    auto made = views_.convert(*from, *to, object);
+    // An apply converts the object back, and stores it.
+    auto made = views_.convert(*from, *to, object, /*prunes=*/false);
     if (made) return std::move(*made);
     converted_ = made.error();
     return object;

@@ -301,10 +301,11 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   Json later = crd;
   later["spec"]["versions"][0].update({{"served", false}, {"storage", false}});
   later["spec"]["versions"][1]["storage"] = true;
+  later["spec"]["versions"][1]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["c"]["type"] = "string";
   c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(later), 0).value());
-  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3"})"));
+  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3","c":"new"})"));
   REQUIRE(moved);
-  CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3"})");
+  CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3","c":"new"})");
   CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
 }
 

@@ -56,7 +56,7 @@ class Views {
   Status check_webhook(const api::Resource& row, std::span<const api::ObjectPtr> stored) const;
 
   // An object that has the form of one row, in that of another with the same objects.
-  Result<Json> convert(const api::Resource& from, const api::Resource& to, Json object) const;
+  Result<Json> convert(const api::Resource& from, const api::Resource& to, Json object, bool prunes = true) const;
   // A custom object in the version in which it is kept, with the defaults of that.
   Result<Json> kept_form(const api::Resource& row, Json object) const;
 
