@@ -3,6 +3,7 @@
 
 #include "delivery/gitops/applications/account.h"
 #include "delivery/gitops/applications/crd_fields.h"
+#include "kube/api/apply/compare.h"
 #include "kube/api/apply/merge.h"
 
 namespace skerry::gitops {
@@ -19,9 +20,11 @@ bool remove_applied_values(Json& object, const api::Object& stored, const api::R
   for (const api::ManagedEntry& entry : api::read_managed(stored.managed_fields())) {
     if (entry.manager.name != kFieldManager) continue;
     if (entry.manager.api_version != row.gvr().api_version() && has_conversion_webhook(crd)) return false;
-    api::FieldSet applied = fields_of_entry(entry);
+    const api::MergeType type(*row.schema);
+    api::FieldSet applied = api::fields_of(type, object);
     keep_only_leaves(applied);
-    api::remove_fields(api::MergeType(*row.schema), object, applied);
+    applied.intersect(fields_of_entry(entry));
+    api::remove_fields(type, object, applied);
   }
   return true;
 }

@@ -102,6 +102,8 @@ std::string new_storage_version(const Json& crd, const Json& live) {
       if (json::boolean(version, "storage")) return json::str(version, "name");
     return std::string();
   };
+  // Some operators add their webhook at run time, and an apply leaves it.
+  if (has_conversion_webhook(live) && json::find(crd, {"spec", "conversion"}).is_null()) return "";
   const bool is_new = has_conversion_webhook(live) || storage_of(crd) != storage_of(live);
   return is_new && !has_conversion_webhook(crd) ? storage_of(crd) : "";
 }

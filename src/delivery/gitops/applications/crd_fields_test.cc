@@ -48,6 +48,20 @@ TEST_CASE("crd fields: only a value that somebody has set counts as lost") {
   CHECK_FALSE(may_drop_values_of(of_spec("{properties: {a: {}, b: {}}}"), of_spec("{properties: {a: {}}}")));
 }
 
+TEST_CASE("crd fields: the storage version prunes other versions once it changes, or their webhook is removed") {
+  const auto crd = [](const std::string& storage, const std::string& conversion = "null") {
+    return json::parse_yaml("spec: {conversion: " + conversion + ", versions: [{storage: true, name: " + storage +
+                            "}]}")
+        .value();
+  };
+  const std::string webhook = "{strategy: Webhook}";
+  CHECK(new_storage_version(crd("v2"), crd("v1")) == "v2");
+  CHECK(new_storage_version(crd("v1"), crd("v1")) == "");
+  CHECK(new_storage_version(crd("v2", webhook), crd("v1")) == "");
+  CHECK(new_storage_version(crd("v2"), crd("v1", webhook)) == "");
+  CHECK(new_storage_version(crd("v1", "{strategy: None}"), crd("v1", webhook)) == "v1");
+}
+
 TEST_CASE("crd fields: a release of commit 7a9bd3d9 knows the CRDs of crds/ from its chart's description") {
   Json head;
   head["helm"] = {{"name", "a"}, {"description", R"({"sources":{"CustomResourceDefinition/templated":"a/b.yaml"}})"}};

@@ -71,7 +71,7 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 {apiVersion: v1, kind: Secret, metadata: {name: password}, data: {p: "{{ if $old }}{{ $old.data.p }}{{ else }}{{ randAlphaNum 9 | b64enc }}{{ end }}"}}"""
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
-            **chart("pooled", resource("example.com/v1", "Farm", "own", spec={"north": {"name": "a"}}), crds=documents(farms(LARGE))),
+            **chart("pooled", resource("example.com/v1", "Farm", "own", spec={"north": {}}), crds=documents(farms(LARGE))),
             **chart("hooked", hook_crd(SMALL)), "undone/a.yaml": documents(crd("carts", SMALL)),
             "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
