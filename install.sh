@@ -893,7 +893,7 @@ directory_setting() { # SETTING FLAGS VARIABLE
   config=$(given_paths 'config|c' CONFIG_FILE | sed -n 1p)
   {
     given_paths "$2" "$3"
-    as_root sh -c 'cat "$1" "$1".d/*.y*ml 2>/dev/null' sh "${config:-/etc/skerry/config.yaml}" |
+    as_root sh -c 'for file in "$1" "$1".d/*.y*ml; do cat "$file" 2>/dev/null; echo; done' sh "${config:-/etc/skerry/config.yaml}" |
       sed -n "s/^$1: *[\"']\{0,1\}\(\/[^\"'#]*[^\"'#[:space:]]\).*/\1/p" | tail -n 1
   } | sed -n 1p
 }

@@ -3,10 +3,10 @@
 #include <iostream>
 
 #include "app/commands/command_line.h"
+#include "app/commands/service_settings.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
-#include "app/config/salvage.h"
 #include "app/config/snapshot_settings.h"
 #include "app/node/sealing.h"
 #include "app/node/upgrading.h"
@@ -131,18 +131,6 @@ Status restore_by_command(const Snapshots& snapshots, const Options& options, co
         << "it is a new cluster: give it none of the old one's tokens. Nodes join with its own, from `skerry token "
            "create`\n";
   return {};
-}
-
-// The default directory may be empty or outdated if the installed service has its own in a flag or variable.
-Status check_is_directory_of_service(const Options& options) {
-  if (options.given("data-dir") || options.given("config")) return {};
-  std::string hint;
-  for (const Service& service : find_services()) {
-    const std::string directory = salvage(service).layout.data_dir;
-    if (directory == layout_of(options).data_dir) return {};
-    if (service.command != "agent") hint = "the service " + service.name + " uses --data-dir " + directory;
-  }
-  return hint.empty() ? Status() : Error(Reason::kBadRequest, hint + ". Pass that flag, and its other snapshot flags");
 }
 
 Status run_verb(const Options& options) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "app/commands/command_line.h"
+#include "app/commands/service_settings.h"
 #include "app/config/cluster_ranges.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
@@ -314,6 +315,7 @@ Result<Ending> serve_server(const Options& options) {
   watch_for_stop_signal();
   raise_limits();
   limit_caches_during_start();
+  if (only_restores(options)) TRY(check_is_directory_of_service(options));
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);

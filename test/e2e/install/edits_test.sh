@@ -48,9 +48,15 @@ says "copied app.tar to /var/lib/moved/agent/images"
 step "a snapshot is not restored into a directory that the service does not use"
 out=$(on m skerry snapshot restore latest 2>&1) && fail "a snapshot was restored: $out"
 says "uses --data-dir /var/lib/moved"
+out=$(on m skerry server --cluster-reset --cluster-reset-restore-path /tmp/a.db 2>&1)
+says "uses --data-dir /var/lib/moved"
 is_gone "$data"
-on m skerry snapshot restore latest --data-dir /var/lib/moved
-[ -e "$root/var/lib/moved/lock" ] || fail "the flag is not accepted"
+out=$(on m skerry snapshot restore latest --data-dir /var/lib/moved 2>&1)
+says "there is no snapshot"
+ln -s moved "$data"
+out=$(on m skerry snapshot restore latest 2>&1)
+says "there is no snapshot"
+rm "$data"
 uninstall
 
 step "unedited files of an install.sh that kept no record are removed"
