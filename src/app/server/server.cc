@@ -315,7 +315,6 @@ Result<Ending> serve_server(const Options& options) {
   watch_for_stop_signal();
   raise_limits();
   limit_caches_during_start();
-  if (only_restores(options)) TRY(check_is_directory_of_service(options));
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);
@@ -354,6 +353,11 @@ Result<Ending> serve_or_retire_server(const Options& options) {
   return ending;
 }
 
+Status check_server_settings(const Options& options) {
+  TRY(check_settings(options));
+  return only_restores(options) ? check_is_directory_of_service(options) : Status();
+}
+
 Status serve_or_restore(const Options& options) {
   if (!only_restores(options)) return serve_with_upgrades(options, serve_or_retire_server);
   retry_sealing(options);
@@ -367,7 +371,7 @@ int run_as_server(std::string name, std::vector<Option> table, const Args& args)
   return run_command({.name = std::move(name),
                       .table = std::move(table),
                       .lists_flags = true,
-                      .check = check_settings,
+                      .check = check_server_settings,
                       .run = serve_or_restore},
                      args);
 }
