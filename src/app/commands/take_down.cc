@@ -119,9 +119,8 @@ Status check_run_dir_is_own(const Layout& layout) {
 
 // The defaults stand in for a configuration file that cannot be read, and they may be those of another instance.
 Status check_config_tells_data_dir(const Salvaged& settings, const std::vector<Service>& services) {
-  const Salvaged defaults = salvage({}, {});
   const auto is_its_file = [&](const Service& service) { return salvage(service).config == settings.config; };
-  if (settings.complaint.empty() || settings.config == defaults.config || settings.config == "/dev/null" ||
+  if (settings.complaint.empty() || settings.config == salvage({}, {}).config || settings.config == "/dev/null" ||
       settings.layout.data_dir != salvage({"--config", "/dev/null"}, {}).layout.data_dir ||
       std::ranges::any_of(services, is_its_file))
     return {};

@@ -117,10 +117,9 @@ Status add_options_and_body(const http::Request& request, const Route& route, ap
     out.body_text = body.text;
   } else if (route.verb == api::Verb::kDelete || route.verb == api::Verb::kDeleteCollection) {
     Body body = TRY(decode_body(type, request.body));
-    if (body.value.is_null())
+    if (body.value.is_null() && route.verb == api::Verb::kDelete)
       for (const char* key : {"uid", "resourceVersion"})
-        if (route.verb == api::Verb::kDelete && request.query().has(key))
-          body.value["preconditions"][key] = request.query().get(key);
+        if (request.query().has(key)) body.value["preconditions"][key] = request.query().get(key);
     TRY(apply_delete_options(body.value, out.options));
   }
   if (route.verb == api::Verb::kWatch && !out.name.empty()) {  // /watch/.../<name>

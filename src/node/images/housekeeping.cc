@@ -46,10 +46,10 @@ void rotate_logs(runtime::Runtime& runtime, const AgentOptions& options,
   for (auto& c : runtime.list_containers()) {
     if (c.state != runtime::ContainerState::kRunning) continue;
     const std::string path = log_file(c);
-    struct stat st {};
     if (path.empty()) continue;
     const auto slash = path.rfind('/');
     const std::string directory = path.substr(0, slash), prefix = path.substr(slash + 1) + ".";
+    struct stat st {};
     // Somebody has deleted or moved it, and the old file would grow without limit. The next pass repeats a failure.
     if (::stat(path.c_str(), &st) != 0 && errno == ENOENT && make_directories(directory, 0755))
       (void)runtime.reopen_log(c.id);

@@ -155,7 +155,7 @@ s.becomes("an upgrade with a larger CRD as a hook fails", "RolledBack", s.push(c
 check(fields_of("hooks") == LARGE, "its rollback keeps the field too")
 s.becomes("the commit is reverted", "Synced", s.push(chart("hooked", hook_crd(SMALL), config_map("reverted"))), "hooked")
 check(fields_of("hooks") == LARGE, "and the hook, which runs again, keeps it")
-s.becomes("a changed hook", "Synced", s.push(chart("hooked", hook_crd(SMALL + ["color"]))), "hooked")
+s.becomes("a changed hook", "Synced", s.push(chart("hooked", hook_crd(OTHER), config_map("reverted"))), "hooked")
 check(fields_of("hooks") == OTHER, "is applied")
 
 print("lookup")
