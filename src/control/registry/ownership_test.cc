@@ -307,6 +307,7 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   REQUIRE(moved);
   CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3","c":"new"})");
   CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
+  CHECK(json::dump(json::find(c.apply(two, "crew", boat("v2", "{}")).value()->json(), "spec")) == "{}");
 }
 
 TEST_CASE("ownership: of many who apply at once each keeps his own, and one gets what all want") {
