@@ -47,7 +47,7 @@ Result<std::optional<Comparison::Contest>> Account::spare_crd(const Release::Ite
                                                               const api::ManagedEntries& owners) const {
   const std::optional<Comparison::Contest> writes, reported = Comparison::kSpared;
   const Json crd = item.object(), previous = owns(live) && !rolls_back_ ? previous_(item.id) : Json();
-  const bool is_changed = !previous.is_null() && previous != crd;
+  const bool is_changed = !previous.is_null() && json::find(previous, "spec") != json::find(crd, "spec");
   // A change in the Source may remove fields. A chart's crds/ is no such request, because Helm never updates it.
   if (is_changed && !item.is_bundled) return writes;
   // The API server refuses to drop a stored version, which the rollback then reports.
