@@ -293,21 +293,55 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   auto refused = c.apply(two, "port", boat("v2", R"({"a":"2"})"));
   REQUIRE(!refused);
   CHECK(refused.error().message == "Apply failed with 1 conflict: conflict with \"crew\": .spec.a");
+  // The same applier in another version is the same.
+  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3"})"));
+  REQUIRE(moved);
+  CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3"})");
+  CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
   auto unknown = c.apply(one, "crew", boat("v1", R"({"z":"1"})"));
   REQUIRE(!unknown);
   CHECK(unknown.error().message ==
         "failed to create typed patch object (/x; example.com/v1, Kind=Boat): .spec.z: field not declared in schema");
-  // The same applier in another version is the same, even if the first version is no longer served.
+  // That also holds if the first version is no longer served.
+  REQUIRE(c.apply(one, "crew", boat("v1", R"({"a":"1","b":"2"})")));
   Json later = crd;
   later["spec"]["versions"][0].update({{"served", false}, {"storage", false}});
   later["spec"]["versions"][1]["storage"] = true;
   later["spec"]["versions"][1]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["c"]["type"] = "string";
   c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(later), 0).value());
-  auto moved = c.apply(two, "crew", boat("v2", R"({"a":"3","c":"new"})"));
+  moved = c.apply(two, "crew", boat("v2", R"({"a":"3","c":"new"})"));
   REQUIRE(moved);
   CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3","c":"new"})");
   CHECK(api::read_managed((*moved)->managed_fields()).size() == 1);
   CHECK(json::dump(json::find(c.apply(two, "crew", boat("v2", "{}")).value()->json(), "spec")) == "{}");
+}
+
+TEST_CASE("ownership: a map that loses its last member stays if somebody has applied it as empty") {
+  Cluster c;
+  const Json crd = Json::parse(R"({"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition",
+    "metadata":{"name":"boats.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
+    "names":{"plural":"boats","kind":"Boat","singular":"boat","listKind":"BoatList"},"versions":[
+      {"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":
+        {"type":"object","properties":{"tls":{"type":"object","properties":{"a":{"type":"string"}}},
+          "ports":{"type":"array","x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"],
+            "items":{"type":"object","required":["name"],"properties":{"name":{"type":"string"},
+              "tls":{"type":"object","properties":{"a":{"type":"string"}}}}}}}}}}}}]}})");
+  c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(crd), 0).value());
+  const auto applied = [&](const char* manager, const char* spec) {
+    const Json boat{
+        {"apiVersion", "example.com/v1"}, {"kind", "Boat"}, {"metadata", {{"name", "x"}}}, {"spec", Json::parse(spec)}};
+    return json::dump(json::find(c.apply({"example.com", "v1", "boats"}, manager, boat).value()->json(), "spec"));
+  };
+  SUBCASE("in an item of a list") {
+    applied("crew", R"({"ports":[{"name":"p","tls":{"a":"1"}}]})");
+    CHECK(applied("crew", R"({"ports":[{"name":"p","tls":{}}]})") == R"({"ports":[{"name":"p","tls":{}}]})");
+    CHECK(applied("crew", R"({"ports":[{"name":"p"}]})") == R"({"ports":[{"name":"p"}]})");
+  }
+  SUBCASE("by another manager") {
+    applied("port", R"({"tls":{}})");
+    applied("crew", R"({"tls":{"a":"1"}})");
+    CHECK(applied("crew", "{}") == R"({"tls":{}})");
+  }
 }
 
 TEST_CASE("ownership: of many who apply at once each keeps his own, and one gets what all want") {

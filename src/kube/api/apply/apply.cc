@@ -54,14 +54,6 @@ Error conflict_error(std::vector<Conflict> conflicts) {
   return error;
 }
 
-// Pruning turns an emptied map or list into null, which a custom object drops. It stays where it was applied as empty.
-void keep_applied_empties(Json& made, const Json& config) {
-  if (made.is_null() && config.is_structured()) made = config;
-  if (!made.is_object() || !config.is_object()) return;
-  for (const auto& [key, applied] : config.items())
-    if (const auto found = made.find(key); found != made.end()) keep_applied_empties(*found, applied);
-}
-
 class Applier {
  public:
   Applier(const MergeType& type, const Application& a, const Versions& versions)
@@ -77,7 +69,6 @@ class Applier {
     own->fields = fields_of(type_, a_.config);
     Json made = merge(type_, a_.live, a_.config);
     if (!before.fields.empty()) made = prune(std::move(made), before);
-    if (type_.schema() != nullptr && type_.schema()->custom) keep_applied_empties(made, a_.config);
 
     const std::map<std::string, Changes> changes = changes_by_version(made);
     if (auto conflicts = conflicts_with(changes); !conflicts.empty()) return conflict_error(std::move(conflicts));
@@ -161,7 +152,10 @@ class Applier {
     FieldSet gone = with_named_fields(*type, fields_of(*type, merged));
     gone.subtract(with_named_fields(*type, fields_of(*type, convert(std::move(pruned), version))));
     gone.intersect(last);
-    remove_fields(*type, merged, gone);
+    FieldSet applied;
+    for (const Owner& o : owners_)
+      if (o.manager.applies) applied.unite(o.fields);
+    remove_fields(*type, merged, gone, applied);
     return convert(std::move(merged), a_.manager.api_version);
   }
 

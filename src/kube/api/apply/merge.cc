@@ -154,6 +154,12 @@ MergeType type_at(const MergeType& type, const std::string& step) {
   return step.starts_with("f:") ? type.known_field(std::string_view(step).substr(2)) : type.element();
 }
 
+const FieldSet& set_at(const FieldSet& set, const std::string& step) {
+  static const FieldSet kNone;
+  const auto found = set.below.find(step);
+  return found == set.below.end() ? kNone : found->second;
+}
+
 }  // namespace
 
 Json merge(const MergeType& type, Json live, const Json& applied) {
@@ -169,7 +175,7 @@ Json merge(const MergeType& type, Json live, const Json& applied) {
   return out;
 }
 
-void remove_fields(const MergeType& type, Json& value, const FieldSet& gone) {
+void remove_fields(const MergeType& type, Json& value, const FieldSet& gone, const FieldSet& kept) {
   const Form form = type.form(value);
   if (form == Form::kPiece || gone.below.empty()) return;
   if (form == Form::kMap) {
@@ -178,22 +184,22 @@ void remove_fields(const MergeType& type, Json& value, const FieldSet& gone) {
       auto it = value.find(std::string_view(step).substr(2));
       if (it == value.end()) continue;
       if (below.member) value.erase(it);
-      else remove_fields(type.known_field(it.key()), *it, below);
+      else remove_fields(type.known_field(it.key()), *it, below, set_at(kept, step));
     }
   } else if (value.is_array()) {
-    Json kept = Json::array();
+    Json rest = Json::array();
     for (Json& v : value) {
       auto step = type.step(v);
       auto it = step ? gone.below.find(*step) : gone.below.end();
       if (it != gone.below.end()) {
         if (it->second.member) continue;
-        remove_fields(type.element(), v, it->second);
+        remove_fields(type.element(), v, it->second, set_at(kept, *step));
       }
-      kept.push_back(std::move(v));
+      rest.push_back(std::move(v));
     }
-    value = std::move(kept);
+    value = std::move(rest);
   }
-  if (value.empty()) value = nullptr;
+  if (value.empty() && !kept.member) value = nullptr;
 }
 
 std::vector<std::string> faults_of(const MergeType& type, const Json& applied) {

@@ -12,8 +12,9 @@ namespace skerry::api {
 // the live list has keep their place among the others. Expects what faults_of() has nothing to say about.
 Json merge(const MergeType& type, Json live, const Json& applied);
 
-// `value` without the fields and elements of the set. What loses everything becomes null.
-void remove_fields(const MergeType& type, Json& value, const FieldSet& gone);
+// `value` without the fields and elements of the set. What loses everything becomes null, unless it is a member of
+// `kept`.
+void remove_fields(const MergeType& type, Json& value, const FieldSet& gone, const FieldSet& kept = {});
 
 // Where `applied` does not fit its type, by path: `.spec.foo: field not declared in schema`.
 std::vector<std::string> faults_of(const MergeType& type, const Json& applied);
