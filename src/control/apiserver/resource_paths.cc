@@ -87,7 +87,8 @@ Result<int> serve_metrics(const http::Request& request, http::ResponseWriter& wr
 // Completes what addressed() has made.
 Status add_options_and_body(const http::Request& request, const Route& route, api::Request& out) {
   out.user_agent = std::string(request.headers.get("User-Agent"));
-  if (!request.raw_query.empty()) out.options = TRY(parse_options(request.query()));
+  const http::Query query = request.query();
+  if (!request.raw_query.empty()) out.options = TRY(parse_options(query));
   if (!request.body.empty() && request.headers.has("Content-Encoding"))
     return Error(Reason::kUnsupportedMediaType, "the body of the request must not be encoded");
   std::string_view type = request.headers.get("Content-Type");
@@ -119,7 +120,7 @@ Status add_options_and_body(const http::Request& request, const Route& route, ap
     Body body = TRY(decode_body(type, request.body));
     if (body.value.is_null() && route.verb == api::Verb::kDelete)
       for (const char* key : {"uid", "resourceVersion"})
-        if (request.query().has(key)) body.value["preconditions"][key] = request.query().get(key);
+        if (query.has(key)) body.value["preconditions"][key] = query.get(key);
     TRY(apply_delete_options(body.value, out.options));
   }
   if (route.verb == api::Verb::kWatch && !out.name.empty()) {  // /watch/.../<name>

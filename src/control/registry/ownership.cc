@@ -31,7 +31,7 @@ class RowVersions final : public api::Versions {
     const api::Resource *from = find(json::str(object, "apiVersion")), *to = find(api_version);
     if (from == nullptr || to == nullptr || !converted_) return object;
     // An apply converts the object back, and stores it.
-    auto made = views_.convert(*from, *to, object, /*prunes=*/false);
+    auto made = views_.convert(*from, *to, object);
     if (made) return std::move(*made);
     converted_ = made.error();
     return object;

@@ -380,7 +380,9 @@ Result<api::ObjectPtr> Registry::show(const api::Resource& row, api::ObjectPtr s
 void Registry::convert_by(CallWebhook call) { impl_->views.convert_by(std::move(call)); }
 
 Result<Json> Registry::convert(const Json& object, const api::Resource& from, const api::Resource& to) const {
-  return impl_->views.convert(from, to, object);
+  Json converted = TRY(impl_->views.convert(from, to, object));
+  if (to.custom && from.api_version() != to.api_version()) api::bring_into_form(to, converted, /*defaults=*/false);
+  return converted;
 }
 
 size_t Registry::count(const api::Gvr& gvr) const {

@@ -222,7 +222,7 @@ Result<std::vector<Json>> Views::in_version(const api::Resource& row, std::vecto
   return conversion_error(review, "failed: " + answer.error().message);
 }
 
-Result<Json> Views::convert(const api::Resource& from, const api::Resource& to, Json object, bool prunes) const {
+Result<Json> Views::convert(const api::Resource& from, const api::Resource& to, Json object) const {
   if (from.api_version() == to.api_version()) return object;
   if (!from.custom || !to.custom) {
     to_stored(from, object);
@@ -236,7 +236,6 @@ Result<Json> Views::convert(const api::Resource& from, const api::Resource& to, 
   std::vector<Json> one;
   one.push_back(std::move(object));
   one = TRY(in_version(to, std::move(one)));
-  if (prunes) api::bring_into_form(to, one[0], false);
   return std::move(one[0]);
 }
 

@@ -55,9 +55,9 @@ class Views {
   // Converts the first object that needs the row's webhook, to find out whether that works.
   Status check_webhook(const api::Resource& row, std::span<const api::ObjectPtr> stored) const;
 
-  // An object that has the form of one row, in that of another with the same objects. Unless it `prunes`, a custom
-  // object keeps the fields that the other version lacks.
-  Result<Json> convert(const api::Resource& from, const api::Resource& to, Json object, bool prunes = true) const;
+  // An object that has the form of one row, in that of another with the same objects. A custom object keeps the
+  // fields that the other version lacks.
+  Result<Json> convert(const api::Resource& from, const api::Resource& to, Json object) const;
   // A custom object in the version in which it is kept, with the defaults of that.
   Result<Json> kept_form(const api::Resource& row, Json object) const;
 
