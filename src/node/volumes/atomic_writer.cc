@@ -157,8 +157,9 @@ Status check_payload_path(const std::string& path) {
   return {};
 }
 
-Result<bool> write_payload(const std::string& directory, const Payload& payload, std::optional<int64_t> gid,
-                           WallTime now) {
+Result<bool> write_payload(const std::string& directory, Payload given, std::optional<int64_t> gid, WallTime now) {
+  Payload payload;
+  for (auto& [path, file] : given) payload[clean_path(path)] = std::move(file);
   for (auto& [path, file] : payload) TRY(check_payload_path(path));
   const std::string data = directory + "/..data";
   const std::string old = read_link(data);

@@ -24,8 +24,7 @@ using Payload = std::map<std::string, FilePayload>;  // by relative path
 
 // Writes `payload` below `directory` (which exists). Unchanged contents touch nothing: then false is returned. With
 // `gid`, group and group-readable modes are given as fsGroup asks.
-Result<bool> write_payload(const std::string& directory, const Payload& payload, std::optional<int64_t> gid,
-                           WallTime now);
+Result<bool> write_payload(const std::string& directory, Payload given, std::optional<int64_t> gid, WallTime now);
 
 // A path that stays below its directory: relative, no "..", not starting with "..".
 Status check_payload_path(const std::string& path);

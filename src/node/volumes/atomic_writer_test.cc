@@ -98,6 +98,14 @@ TEST_CASE("atomic writer: an update does not read a directory again for each one
   CHECK(most_reads < 15);
 }
 
+TEST_CASE("atomic writer: a path is cleaned") {
+  const Directory d;
+  const Payload payload = {{"./conf//key", {"1", 0644, {}}}};
+  REQUIRE(write_payload(d.path, payload, {}, kNow));
+  CHECK(text(d.path + "/conf/key") == "1");
+  CHECK_FALSE(write_payload(d.path, payload, {}, kNow).value());
+}
+
 TEST_CASE("atomic writer: paths that leave the volume are refused") {
   for (const char* bad : {"", "/a", "../a", "a/../b", "..a", "a//b", "a/./b"}) CHECK_FALSE(check_payload_path(bad));
   for (const char* good : {"a", "a/b", "a..b", "a/..b"}) CHECK(check_payload_path(good));

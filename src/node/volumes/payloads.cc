@@ -47,7 +47,7 @@ Status add_object_files(const std::string& ns, const Json& source, bool secret, 
       return Error(Reason::kNotFound, secret ? "references non-existent secret key: " + key
                                              : "configmap references non-existent config key: " + key);
     }
-    out[clean_path(path)] = FilePayload{std::move(*c), mode_of(item, default_mode), {}};
+    out[path] = FilePayload{std::move(*c), mode_of(item, default_mode), {}};
   }
   return {};
 }
@@ -59,7 +59,7 @@ Status add_downward_files(const Json& pod, const Json& source, mode_t default_mo
     if (const Json& field = json::find(item, "fieldRef"); field.is_object())
       text = TRY(downward_field(pod, json::str(field, "fieldPath"), facts));
     else text = TRY(downward_resource(pod, json::find(item, "resourceFieldRef"), "", facts));
-    out[clean_path(json::str(item, "path"))] = FilePayload{std::move(text), mode_of(item, default_mode), {}};
+    out[json::str(item, "path")] = FilePayload{std::move(text), mode_of(item, default_mode), {}};
   }
   return {};
 }

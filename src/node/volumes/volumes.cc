@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
 #include "kube/api/pod.h"
 #include "kube/api/quantity.h"
@@ -129,6 +128,13 @@ std::string resolve_sub_path(int root, const std::string& volume_path, const std
   return resolved.starts_with(base) ? clean_path(resolved.substr(base.size())) : sub_path;
 }
 
+// Empty unless the node writes the files of the volume.
+std::string_view file_kind_of(const Json& volume) {
+  for (const std::string_view kind : {"configMap", "secret", "downwardAPI", "projected"})
+    if (json::find(volume, kind).is_object()) return kind;
+  return {};
+}
+
 }  // namespace
 
 Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven,
@@ -146,7 +152,6 @@ void Volumes::project_from(PodCertificates& certificates, const Mirror& mirror) 
 }
 
 Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
-  static constexpr std::array kFileKinds{"configMap", "secret", "downwardAPI", "projected"};
   Context context{.pod = pod,
                   .facts = facts,
                   .lookup = lookup,
@@ -161,7 +166,7 @@ Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, c
   for (auto& volume : json::array_or_empty(json::find(pod, {"spec", "volumes"}))) {
     const std::string name = json::str(volume, "name");
     // The tokens and certificates of a running pod have to be renewed although another of its volumes fails.
-    if (failed && std::ranges::none_of(kFileKinds, [&](const char* kind) { return volume.contains(kind); })) continue;
+    if (failed && file_kind_of(volume).empty()) continue;
     const Stopwatch stopwatch;
     auto path = set_up_one(context, volume);
     if (metrics_ != nullptr) metrics_->record_inline_volume(volume, path, stopwatch.elapsed_s());
@@ -186,24 +191,8 @@ Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
   if (name.empty() || name.find('/') != std::string::npos || name.starts_with("."))
     return Error(Reason::kInvalid, "invalid volume name");
   if (volume.contains("image")) return std::string();  // the runtime mounts it for each container
-  Payload payload;
   if (const Json& s = json::find(volume, "hostPath"); s.is_object()) return add_host_path(context, name, s);
-  if (const Json& s = json::find(volume, "configMap"); s.is_object()) {
-    TRY(add_object_files(context.ns, s, false, default_mode_of(s), context.lookup, payload));
-    return set_up_files(context, name, payload);
-  }
-  if (const Json& s = json::find(volume, "secret"); s.is_object()) {
-    TRY(add_object_files(context.ns, s, true, default_mode_of(s), context.lookup, payload));
-    return set_up_files(context, name, payload);
-  }
-  if (const Json& s = json::find(volume, "downwardAPI"); s.is_object()) {
-    TRY(add_downward_files(context.pod, s, default_mode_of(s), context.facts, payload));
-    return set_up_files(context, name, payload);
-  }
-  if (const Json& s = json::find(volume, "projected"); s.is_object()) {
-    TRY(add_projected(context, s, payload));
-    return set_up_files(context, name, payload);
-  }
+  if (!file_kind_of(volume).empty()) return set_up_files(context, name, volume);
   for (auto& [kind, source] : volume.items())
     if (kind != "name" && kind != "emptyDir" && !source.is_null()) return set_up_persistent(context, volume);
   return set_up_empty_dir(context, name, json::find(volume, "emptyDir"));
@@ -228,8 +217,7 @@ Status Volumes::add_projected(Context& context, const Json& projected, Payload& 
   const mode_t mode = default_mode_of(projected);
   const auto add_credential = [&](const std::string& path, std::string data) {
     const bool own = context.fs_group || context.fs_user;
-    if (!path.empty())
-      out[clean_path(path)] = {std::move(data), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
+    if (!path.empty()) out[path] = {std::move(data), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
   };
   for (auto& source : json::array_or_empty(json::find(projected, "sources"))) {
     if (const Json& s = json::find(source, "configMap"); s.is_object()) {
@@ -266,13 +254,20 @@ std::string Volumes::place_for_tmpfs(const std::string& pod_uid, const std::stri
   return path;
 }
 
-Result<std::string> Volumes::set_up_files(Context& context, const std::string& name, const Payload& payload) {
+Result<std::string> Volumes::set_up_files(Context& context, const std::string& name, const Json& volume) {
+  const std::string_view kind = file_kind_of(volume);
+  const Json& source = json::find(volume, kind);
+  const mode_t mode = default_mode_of(source);
+  Payload payload;
+  if (kind == "projected") TRY(add_projected(context, source, payload));
+  else if (kind == "downwardAPI") TRY(add_downward_files(context.pod, source, mode, context.facts, payload));
+  else TRY(add_object_files(context.ns, source, kind == "secret", mode, context.lookup, payload));
   const std::string memory = place_for_tmpfs(context.uid, "memory");
   TRY(mount_tmpfs(memory, "mode=0755", 0755));
   const std::string path = memory + "/" + name;
   TRY(make_directories(path, 0755));
   TRY(own_directory(path, context.fs_group ? 0755 : 0777, context.fs_group));
-  TRY(write_payload(path, payload, context.fs_group, clock_.now()));
+  TRY(write_payload(path, std::move(payload), context.fs_group, clock_.now()));
   return path;
 }
 

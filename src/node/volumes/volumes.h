@@ -81,7 +81,7 @@ class Volumes {
   static std::string add_host_path(Context& context, const std::string& name, const Json& source);
   Result<std::string> set_up_persistent(Context& context, const Json& volume);
   Result<std::string> set_up_empty_dir(Context& context, const std::string& name, const Json& source);
-  Result<std::string> set_up_files(Context& context, const std::string& name, const Payload& payload);
+  Result<std::string> set_up_files(Context& context, const std::string& name, const Json& volume);
   Status add_projected(Context& context, const Json& projected, Payload& out);
 
   const std::string pods_directory_;
