@@ -167,6 +167,12 @@ split_arguments() {
 is_role() {
   case $1 in server | agent | hub | witness) true ;; *) false ;; esac
 }
+is_read_by_executable() { # NAME, without K3S_
+  case $1 in CONFIG_FILE | DATA_DIR | SELINUX | VPN_AUTH | VPN_AUTH_FILE) ;; *) return 1 ;; esac
+}
+is_service_variable() { # NAME, without SKERRY_
+  case $1 in WITNESS_DIR | WITNESS_ADDRESS | WITNESS_PORT) ;; *) is_setting "$1" ;; esac
+}
 is_setting() { # NAME, without SKERRY_
   case " $(printf '%s' "$settings" | tr -s '\n ' '  ') " in *" $1 "*) true ;; *) false ;; esac
 }
@@ -286,7 +292,7 @@ check_join() {
   if [ -z "$lacks" ] && [ -z "${SKERRY_TOKEN:-}${SKERRY_TOKEN_FILE:-}${SKERRY_REPLACE:-}${SKERRY_REPLACE_CODE:-}${SKERRY_REPLACE_CODE_FILE:-}" ] && ! configured token && ! configured token-file; then
     case " $shell_args " in
       *" --token-file"* | *" --replace"*) ;;
-      *) as_root test -e "${SKERRY_DATA_DIR:-/var/lib/skerry}/$joined" || lacks="the server's token: SKERRY_TOKEN=..., which \`$prints\` prints there" ;;
+      *) as_root test -e "$(data_directory)/$joined" || lacks="the server's token: SKERRY_TOKEN=..., which \`$prints\` prints there" ;;
     esac
   fi
   [ -n "$lacks" ] || return 0
@@ -302,8 +308,8 @@ says_nothing() {
 has_setting_variable() {
   for variable in $(setting_names); do
     case $variable in
-      SKERRY_WITNESS_* | K3S_CONFIG_FILE | K3S_DATA_DIR | K3S_SELINUX | K3S_VPN_AUTH | K3S_VPN_AUTH_FILE) return 0 ;;
-      SKERRY_*) ! is_setting "${variable#SKERRY_}" || return 0 ;;
+      K3S_*) ! is_read_by_executable "${variable#K3S_}" || return 0 ;;
+      *) ! is_service_variable "${variable#SKERRY_}" || return 0 ;;
     esac
   done
   return 1
@@ -406,8 +412,8 @@ rename_variable() { # FROM TO
 adopt_k3s_variables() {
   k3s_channel=''
   for variable in $(variable_names | sed -n 's/^K3S_//p' | sort -r); do # TOKEN before CLUSTER_SECRET, its old name
+    ! is_read_by_executable "$variable" || continue
     case $variable in
-      CONFIG_FILE | DATA_DIR | SELINUX | VPN_AUTH | VPN_AUTH_FILE) continue ;; # the executable decides about these
       KUBECONFIG_OUTPUT) setting=WRITE_KUBECONFIG ;;
       KUBECONFIG_*) setting=WRITE_$variable ;;
       CLUSTER_SECRET) setting=TOKEN ;;
@@ -455,8 +461,7 @@ compatible_argument() { # PREVIOUS ARGUMENT
 # A variable that is spelt wrongly would be silently without effect.
 check_settings() {
   for variable in $(variable_names | sed -n 's/^SKERRY_//p'); do
-    case $variable in RELEASE_URL | WITNESS_DIR | WITNESS_ADDRESS | WITNESS_PORT) continue ;; esac
-    is_setting "$variable" || warn "SKERRY_$variable is not a setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")"
+    [ "$variable" = RELEASE_URL ] || is_service_variable "$variable" || warn "SKERRY_$variable is not a setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")"
   done
 }
 # A switch that is spelt wrongly would be silently off.
@@ -897,14 +902,15 @@ directory_setting() { # SETTING FLAGS VARIABLE
       sed -n "s/^$1: *[\"']\{0,1\}\(\/[^\"'#]*[^\"'#[:space:]]\).*/\1/p" | tail -n 1
   } | sed -n 1p
 }
+data_directory() { directory_setting data-dir 'data-dir|d' DATA_DIR | grep . || echo /var/lib/skerry; }
 
 # An air-gap archive has images beside the executable.
 install_images() {
   images=$(awk '{n = $2; sub(/^\*/, "", n); if (n ~ /^images\/[A-Za-z0-9._+-]+$/) print n}' "$work/SHA256SUMS")
   [ -n "$images" ] || return 0
   case $release in /*) from=$release ;; file://*) from=${release#file://} ;; *) return 0 ;; esac
-  data_dir=$(directory_setting data-dir 'data-dir|d' DATA_DIR) images_dir=$(directory_setting images-dir images-dir IMAGES_DIR)
-  images_dir=${images_dir:-${data_dir:-/var/lib/skerry}/agent/images}
+  images_dir=$(directory_setting images-dir images-dir IMAGES_DIR)
+  images_dir=${images_dir:-$(data_directory)/agent/images}
   for image in $images; do
     [ -f "$from/$image" ] || continue
     [ "$(sum_of "$from/$image")" = "$(sum_for "$image")" ] || die "$from/$image does not match SHA256SUMS: refused"
@@ -1113,8 +1119,7 @@ TEXT
 
 # Prints a line that makes the unit wait for a data directory on another disk.
 data_mount() {
-  directory=$(printf '%s\n' "$unit_args" | sed -n 's/.* \(--data-dir\|-d\)[ =]\(\/[^ ]*\).*/\2/p')
-  directory=${directory:-${SKERRY_DATA_DIR:-/var/lib/skerry}}
+  directory=$(data_directory)
   directory=$(readlink -f "$directory" || printf '%s' "$directory")
   [ "$directory" = /var/lib/skerry ] || printf '\nRequiresMountsFor=%s' "$(unit_word "$directory")"
 }

@@ -42,6 +42,8 @@
 namespace skerry::app {
 namespace {
 
+Layout default_layout() { return salvage({"--config", "/dev/null"}, {}).layout; }
+
 constexpr std::string_view kDescribing[] = {"data-dir", "d", "run-dir", "instance", "config", "c"};
 
 // The words without --service and its value.
@@ -83,7 +85,7 @@ Status add_service(Target& target, Service service, Salvaged settings, bool is_d
   const bool has_other_instance = assumed.instance != actual.instance,
              has_other_run_dir = assumed.run_dir != actual.run_dir;
   if (has_other_instance || has_other_run_dir) {
-    const Layout defaults = salvage({"--config", "/dev/null"}, {}).layout;
+    const Layout defaults = default_layout();
     const bool contradicts = (has_other_instance && assumed.instance != defaults.instance) ||
                              (has_other_run_dir && assumed.run_dir != defaults.run_dir);
     if (is_described && contradicts)
@@ -121,8 +123,7 @@ Status check_run_dir_is_own(const Layout& layout) {
 Status check_config_tells_data_dir(const Salvaged& settings, const std::vector<Service>& services) {
   const auto is_its_file = [&](const Service& service) { return salvage(service).config == settings.config; };
   if (settings.complaint.empty() || settings.config == salvage({}, {}).config || settings.config == "/dev/null" ||
-      settings.layout.data_dir != salvage({"--config", "/dev/null"}, {}).layout.data_dir ||
-      std::ranges::any_of(services, is_its_file))
+      settings.layout.data_dir != default_layout().data_dir || std::ranges::any_of(services, is_its_file))
     return {};
   return Error(Reason::kBadRequest,
                settings.complaint + ". Choose a service with --service, or a data directory with --data-dir");

@@ -33,16 +33,26 @@ grep -q HTTPS_PROXY "$etc/skerry.env" || fail "the proxy was not added"
 uninstall
 is_gone "$etc" "$unit" "$root"/usr/local/bin/*
 
+step "directories in a configuration drop-in count for the unit and for air-gap images"
+mkdir -p "$etc/config.yaml.d"
+printf 'data-dir: /mnt/disk/skerry\nimages-dir: /mnt/images\n' >"$etc/config.yaml.d/disk.yaml"
+release "$root/tmp/release" v1.1.0 "$skerry"
+mkdir "$root/tmp/release/images"
+(cd "$root/tmp/release" && echo image >images/app.tar && sha256sum images/app.tar >>SHA256SUMS)
+install_air_gap() { install INSTALL_SKERRY_SKIP_DOWNLOAD= INSTALL_SKERRY_SIGNATURE=skip SKERRY_RELEASE_URL=/tmp/release; }
+install_air_gap
+says "copied app.tar to /mnt/images"
+grep -qx RequiresMountsFor=/mnt/disk/skerry "$unit" || fail "the unit does not wait for the disk: $(cat "$unit")"
+uninstall
+rm -rf "$etc"
+
 step "a variable that is no setting keeps the configuration"
 install -- server --data-dir /var/lib/moved
 install SKERRY_VERSION=v1.1.0 K3S_VERSION=v1
 grep -q /var/lib/moved "$unit" || fail "the unit was replaced: $out"
 
 step "an air-gap upgrade puts its images into that service's data directory"
-release "$root/tmp/release" v1.1.0 "$skerry"
-mkdir "$root/tmp/release/images"
-(cd "$root/tmp/release" && echo image >images/app.tar && sha256sum images/app.tar >>SHA256SUMS)
-install INSTALL_SKERRY_SKIP_DOWNLOAD= INSTALL_SKERRY_SIGNATURE=skip SKERRY_RELEASE_URL=/tmp/release
+install_air_gap
 says "copied app.tar to /var/lib/moved/agent/images"
 
 step "a snapshot is not restored into a directory that the service does not use"
