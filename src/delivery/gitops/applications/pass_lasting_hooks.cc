@@ -125,15 +125,17 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
     return Health();
   // An earlier version has not applied changes of the manifest. Only a sync that a user asks for makes up for that.
   const bool writes = asked_ && repairs;
+  if (TRY(spares_hook(item, live, /*dry_run=*/!writes))) {
+    note_difference(drift_, item.id, "Changed");
+    return Health();
+  }
   const Result<Json> tried = apply_lasting_hook(item, live, /*dry_run=*/!writes);
   if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
   if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
   Json marked = live;
   for (const char* key : {kHookRun, kApplicationMark})
     marked["metadata"]["annotations"][key] = annotation_in(*tried, key);
-  const bool is_spared = item.id.is_crd() && annotation_in(*tried, kHookRun) != mark;
-  if (!is_spared && (writes || differing_fields(marked, *tried, true).empty()))
-    memory_.valid_hooks[item.id.key()] = state;
+  if (writes || differing_fields(marked, *tried, true).empty()) memory_.valid_hooks[item.id.key()] = state;
   else note_difference(drift_, item.id, "Changed");
   return Health();
 }
