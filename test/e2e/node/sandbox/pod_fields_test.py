@@ -3,7 +3,6 @@
 import math
 import os
 import pathlib
-import re
 import shutil
 
 import pods
@@ -39,8 +38,14 @@ def output(name):
     return pods.log(s, name).split()
 
 
-# It crashes until its image has the file. Its back-off grows while the other checks run.
+# ---- back-off
+# It crashes until its image has the file.
 pods.make(s, "crash", pods.shell("test -e /fixed"), restartPolicy="OnFailure")
+s.until("a crash loop backs off", lambda: waiting("crash").startswith("back-off 20s"))
+generation = s.must("PATCH", PODS + "crash", {"spec": {"containers": [{"name": "c", "image": IMAGE}]}}, headers=STRATEGIC)["metadata"]["generation"]
+seen = pods.wait(s, "crash", lambda now: now["observedGeneration"] == generation)
+check("CrashLoopBackOff" not in str(seen["containerStatuses"][0]["state"]), "a new image ends the back-off")
+check(pods.wait(s, "crash", pods.ended)["phase"] == "Succeeded", "and runs")
 
 # ---- status
 for name, policy in ("merge", "Merge"), ("strict", "Strict"):
@@ -130,13 +135,6 @@ s.until("a container waits for input", lambda: container("open").get("ready"))
 for line in "one\n", "two\n":
     sh(*s.command("attach", "-i", "open"), input=line, timeout=60)
 check(poll(lambda: pods.log(s, "open") == "one\ntwo\n") and container("open")["ready"], "attach ends with its input, and stdin stays open")
-
-# ---- back-off
-s.until("a crash loop backs off", lambda: re.match("back-off (?!10s)", waiting("crash")))
-generation = s.must("PATCH", PODS + "crash", {"spec": {"containers": [{"name": "c", "image": IMAGE}]}}, headers=STRATEGIC)["metadata"]["generation"]
-seen = pods.wait(s, "crash", lambda now: now["observedGeneration"] == generation)
-check("CrashLoopBackOff" not in str(seen["containerStatuses"][0]["state"]), "a new image ends the back-off")
-check(pods.wait(s, "crash", pods.ended)["phase"] == "Succeeded", "and runs")
 
 # ---- logs
 pods.make(s, "talker", pods.shell("while sleep 0.2; do echo line; done"))
