@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/validate_names.h"
 #include "lib/base/strings.h"
 
 namespace skerry::auth {
@@ -21,7 +22,7 @@ Attributes attributes_of(const api::Request& request) {
   if (request.verb == api::Verb::kList || request.verb == api::Verb::kWatch) {
     a.fields = api::FieldSelector::parse_any(request.options.field_selector).value_or(api::FieldSelector());
     const std::string* name = a.fields.exact("metadata.name");
-    if (a.name.empty() && name && is_dns_subdomain(*name)) a.name = *name;
+    if (a.name.empty() && name && api::path_segment_problem(*name).empty()) a.name = *name;
   } else if (request.verb == api::Verb::kDeleteCollection) {
     a.fields = api::FieldSelector::parse_any(request.options.field_selector).value_or(api::FieldSelector());
   }

@@ -155,10 +155,12 @@ Status Rbac::check_write(const api::Request& request, const Json& object, const 
   bool is_role = resource == "roles" || resource == "clusterroles";
   bool is_binding = resource == "rolebindings" || resource == "clusterrolebindings";
   if (!is_role && !is_binding) return {};
-  const char* relevant = is_role ? "rules" : "subjects";
-  if (!existing.is_null() && json::find(object, relevant) == json::find(existing, relevant) &&
-      json::find(object, "aggregationRule") == json::find(existing, "aggregationRule") &&
-      json::find(object, "roleRef") == json::find(existing, "roleRef"))
+  const auto is_unchanged = [&](const char* field) { return json::find(object, field) == json::find(existing, field); };
+  // The labels of a ClusterRole decide which other roles get its rules.
+  const bool is_relabeled = resource == "clusterroles" &&
+                            json::find(object, {"metadata", "labels"}) != json::find(existing, {"metadata", "labels"});
+  if (!existing.is_null() && !is_relabeled && is_unchanged(is_role ? "rules" : "subjects") &&
+      is_unchanged("aggregationRule") && is_unchanged("roleRef"))
     return {};
 
   Attributes asked = attributes_of(request);
@@ -169,8 +171,7 @@ Status Rbac::check_write(const api::Request& request, const Json& object, const 
     if (authorizer.authorize(asked).allowed()) return {};
     wanted = parse_rules(object);
     // Who decides which roles are aggregated decides everything.
-    if (json::find(object, "aggregationRule").is_object() &&
-        json::find(object, "aggregationRule") != json::find(existing, "aggregationRule")) {
+    if (json::find(object, "aggregationRule").is_object() || json::find(existing, "aggregationRule").is_object()) {
       wanted.push_back({{"*"}, {"*"}, {"*"}, {}, {}});
       wanted.push_back({{"*"}, {}, {}, {}, {"*"}});
     }

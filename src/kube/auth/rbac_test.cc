@@ -117,6 +117,36 @@ TEST_CASE("rbac: nobody grants what they do not hold") {
   CHECK(!rbac.check_write(request, binding("b", "a", "ClusterRole", "cluster-admin", "eve"), Json(), rbac));
 }
 
+TEST_CASE("rbac: nobody aggregates a ClusterRole whose rules they do not hold") {
+  Rbac rbac;
+  load_defaults(rbac);
+  api::Request request;
+  request.verb = api::Verb::kPatch;
+  request.gvr = api::kClusterRoles;
+  request.user = user("ada");
+  const Json all = {{"metadata", {{"name", "r"}}}, {"rules", Json::array({rule_json({{"*"}, {"*"}, {"*"}, {}, {}})})}};
+  Json changed = all;
+  changed["metadata"]["finalizers"] = {"a.example/b"};
+  CHECK(rbac.check_write(request, changed, all, rbac));
+  changed["metadata"]["labels"]["rbac.authorization.k8s.io/aggregate-to-view"] = "true";
+  CHECK_FALSE(rbac.check_write(request, changed, all, rbac));
+
+  const Json plain = {{"metadata", {{"name", "r"}}}};
+  Json aggregated = plain;
+  aggregated["aggregationRule"]["clusterRoleSelectors"] = Json::array({Json::object()});
+  CHECK_FALSE(rbac.check_write(request, aggregated, plain, rbac));
+  CHECK_FALSE(rbac.check_write(request, plain, aggregated, rbac));
+}
+
+TEST_CASE("rbac: a list of one object names it, even if that is no DNS name") {
+  api::Request request;
+  request.verb = api::Verb::kList;
+  request.options.field_selector = "metadata.name=system:viewer";
+  CHECK(attributes_of(request).name == "system:viewer");
+  request.options.field_selector = "metadata.name=a/b";
+  CHECK(attributes_of(request).name.empty());
+}
+
 TEST_CASE("rbac: resource names cover only themselves") {
   PolicyRule named{{"get"}, {""}, {"secrets"}, {"a"}, {}};
   CHECK(uncovered({named}, {named}).empty());
