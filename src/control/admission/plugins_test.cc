@@ -103,6 +103,34 @@ TEST_CASE("service account: the token is mounted once, unless somebody says no")
   CHECK(!p["spec"].contains("volumes"));
 }
 
+TEST_CASE("service account: one that enforces mountable Secrets admits only those that it lists") {
+  World world;
+  SeededRandom random(1);
+  auto plugin = make_service_account(world.reader(), random);
+  Json& account = world.objects["serviceaccounts/a/default"] =
+      Json::parse(R"({"metadata":{"name":"default"},"secrets":[{"name":"own"}],"imagePullSecrets":[{"name":"own"}]})");
+  const auto admits = [&](const char* pointer, const char* secret, const char* subresource) {
+    api::Request request = create(api::kPods, "a");
+    request.subresource = subresource;
+    Json p = pod();
+    p["spec"]["serviceAccountName"] = "default";
+    p[Json::json_pointer(pointer)] = secret;
+    return run(*plugin, request, &p).has_value();
+  };
+  CHECK(admits("/spec/volumes/0/secret/secretName", "other", ""));
+  account["metadata"]["annotations"]["kubernetes.io/enforce-mountable-secrets"] = "true";
+  for (const auto& [pointer, subresource] :
+       {std::pair{"/spec/volumes/0/secret/secretName", ""},
+        {"/spec/imagePullSecrets/0/name", ""},
+        {"/spec/containers/0/env/0/valueFrom/secretKeyRef/name", ""},
+        {"/spec/initContainers/0/envFrom/0/secretRef/name", ""},
+        {"/spec/ephemeralContainers/0/envFrom/0/secretRef/name", "ephemeralcontainers"}}) {
+    CAPTURE(pointer);
+    CHECK(admits(pointer, "own", subresource));
+    CHECK_FALSE(admits(pointer, "other", subresource));
+  }
+}
+
 TEST_CASE("priority: from the class, the default class, or zero; never by hand") {
   World world;
   auto plugin = make_priority(world.reader());

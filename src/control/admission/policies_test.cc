@@ -201,6 +201,8 @@ TEST_CASE("validating policies: costs have a bound, for each expression and for 
   for (int i = 0; i < 40; ++i) spec["validations"].push_back({{"expression", deep}});
   CHECK(refused(json::dump(spec).c_str()) ==
         "validation failed due to running out of cost budget, no further validation rules will be run");
+  spec["failurePolicy"] = "Ignore";
+  CHECK(refused(json::dump(spec).c_str()).empty());
   spec = {{"validations", Json::array({{{"expression", loop + ".all(z, " + deep + ")"}}})}};
   CHECK(refused(json::dump(spec).c_str())
             .ends_with("resulted in error: operation cancelled: actual cost limit exceeded"));

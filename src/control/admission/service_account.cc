@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 
 #include "control/admission/plugins.h"
 #include "kube/auth/pod_references.h"
@@ -20,6 +21,44 @@ Json token_volume(const std::string& name) {
   sources.emplace_back()["downwardAPI"]["items"].push_back(
       object_of("path", "namespace", "fieldRef", object_of("apiVersion", "v1", "fieldPath", "metadata.namespace")));
   return object_of("name", name, "projected", object_of("defaultMode", 420, "sources", std::move(sources)));
+}
+
+bool has_name(const Json& account, const char* list, const std::string& name) {
+  return std::ranges::any_of(json::list_of(account, list),
+                             [&](const Json& entry) { return json::str(entry, "name") == name; });
+}
+
+// The first of the Secrets in the variables of the containers that the account does not list, or "".
+std::string unlisted_secret_in(const Json& containers, const Json& account) {
+  for (const Json& container : json::array_or_empty(containers)) {
+    std::vector<std::string> names;
+    for (const Json& variable : json::list_of(container, "env"))
+      names.push_back(json::str(variable, {"valueFrom", "secretKeyRef", "name"}));
+    for (const Json& source : json::list_of(container, "envFrom"))
+      names.push_back(json::str(source, {"secretRef", "name"}));
+    for (const std::string& name : names)
+      if (!name.empty() && !has_name(account, "secrets", name)) return name;
+  }
+  return "";
+}
+
+// Kubernetes looks at no other references, such as those of projected volumes.
+std::string unlisted_secret_of_pod(const Json& spec, const Json& account) {
+  for (const Json& volume : json::list_of(spec, "volumes"))
+    if (std::string name = json::str(volume, {"secret", "secretName"});
+        !name.empty() && !has_name(account, "secrets", name))
+      return name;
+  for (const Json& reference : json::list_of(spec, "imagePullSecrets"))
+    if (std::string name = json::str(reference, "name"); !has_name(account, "imagePullSecrets", name)) return name;
+  for (const char* list : {"initContainers", "containers"})
+    if (std::string name = unlisted_secret_in(json::find(spec, list), account); !name.empty()) return name;
+  return "";
+}
+
+bool enforces_mountable_secrets(const api::Object& account) {
+  const std::string value =
+      json::str(account.json(), {"metadata", "annotations", "kubernetes.io/enforce-mountable-secrets"});
+  return std::ranges::contains(std::array{"1", "t", "T", "true", "True", "TRUE"}, value);
 }
 
 class ServiceAccount final : public Plugin {
@@ -47,6 +86,21 @@ class ServiceAccount final : public Plugin {
         json::boolean(spec, "automountServiceAccountToken", json::boolean(value, "automountServiceAccountToken", true));
     if (wants_token) mount_token(spec);
     return {};
+  }
+
+  Status validate(Attempt& a) override {
+    const bool adds_container = a.request.gvr == api::kPods && a.request.subresource == "ephemeralcontainers";
+    if (!a.creates(api::kPods) && !adds_container) return {};
+    const Json& spec = json::find(*a.object, "spec");
+    const std::string name = json::str(spec, "serviceAccountName");
+    const api::ObjectPtr account = reader_.find(api::kServiceAccounts, a.request.ns, name);
+    if (!account || !enforces_mountable_secrets(*account)) return {};
+    const std::string secret = adds_container
+                                   ? unlisted_secret_in(json::find(spec, "ephemeralContainers"), account->json())
+                                   : unlisted_secret_of_pod(spec, account->json());
+    if (secret.empty()) return {};
+    return refuse(a, "secret \"" + secret + "\" is not allowed because service account " + name +
+                         " does not reference that secret");
   }
 
  private:

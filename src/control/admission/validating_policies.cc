@@ -33,12 +33,14 @@ std::vector<Denial> denials_of(const Policy& policy, Subject& subject, const Rou
   std::vector<size_t> unmet;
   for (size_t i = 0; i < policy.validations.size(); ++i) {
     const auto value = round.run(policy.validations[i].expression);
+    if (round.exhausted() && policy.ignores_failures) return {};
     if (round.exhausted()) return {{value.error().message, "Invalid"}};
     if (!value) out.push_back({value.error().message, "Invalid", i});
     else if (!value->is_true()) unmet.push_back(i);
   }
   if (policy.ignores_failures) out.clear();
   for (size_t i : unmet) out.push_back({denial_message(round, policy.validations[i]), policy.validations[i].reason, i});
+  if (round.exhausted() && policy.ignores_failures) return {};
   std::sort(out.begin(), out.end(), [](const Denial& a, const Denial& b) { return a.index < b.index; });
   return out;
 }
