@@ -32,6 +32,10 @@ http::Party party_of(const api::UserInfo& user) {
 
 Error unauthorized() { return Error(Reason::kUnauthorized, "Unauthorized"); }
 
+bool has_expired_certificate(const http::Request& request) {
+  return request.peer && request.peer->verified && request.peer->not_after < SystemClock().now();
+}
+
 bool Authentication::names_user(const http::PeerCertificate& peer) const {
   const auto& known = client_authorities_;
   return peer.verified && std::find(known.begin(), known.end(), peer.authority) != known.end();
@@ -49,6 +53,7 @@ Result<api::UserInfo> Authentication::owner_of(std::string_view token) const {
 }
 
 Result<api::UserInfo> Authentication::authenticate(const http::Request& request) const {
+  if (has_expired_certificate(request)) return unauthorized();
   if (auto user = own_proxy_.user_of(request)) return std::move(*user);
   if (auto user = proxy_.user_of(request)) {
     if (!auth::in_group(*user, "system:authenticated") && !is_anonymous(*user))
@@ -63,8 +68,6 @@ Result<api::UserInfo> Authentication::authenticate(const http::Request& request)
     user.groups.push_back("system:authenticated");
     user.uid = request.peer->uid;
     if (user.name.empty() || !is_name_held(registry_, *request.peer)) return unauthorized();
-    // A connection does not make a node's certificate last longer. By the clock that the handshake went by.
-    if (!api::node_of_user(user.name).empty() && request.peer->not_after < SystemClock().now()) return unauthorized();
     return user;
   }
   if (auto token = credentials(header, "Bearer")) {

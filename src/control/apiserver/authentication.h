@@ -20,6 +20,9 @@ namespace skerry::apiserver {
 
 class JoinCredentials;
 
+// Whether the client certificate has expired since the handshake, by the clock that the handshake has used.
+bool has_expired_certificate(const http::Request& request);
+
 class Authentication {
  public:
   // `client_ca_pem`: whose certificates name users. `own_proxy`: the cluster's servers, which forward requests too.

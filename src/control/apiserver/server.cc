@@ -182,6 +182,8 @@ Result<std::shared_ptr<const Asker>> Server::State::identify(const http::Request
   if (request.admitted) return std::static_pointer_cast<const Asker>(request.admitted);
   const Status current = catch_up(request, route);
   Result<api::UserInfo> known = authentication.authenticate(request);
+  // The client can present a renewed certificate only on a new connection.
+  if (!known && has_expired_certificate(request)) writer.headers().set("Connection", "close");
   if (known && request.peer && request.peer->verified)
     metrics.record_client_certificate(
         std::chrono::duration<double>(request.peer->not_after - parts.clock.now()).count());

@@ -270,8 +270,9 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   for (const auto& [name, value] : head.headers)
     if (!of_one_hop(name)) lines.push_back(header_line(name, values.emplace_back(one_line(value))));
   if (!session_->respond(x.id_, lines, head.has_body ? &x : nullptr)) reset(x, Http2Error::kInternal);
-  // "Not here, and not soon": what has begun goes on, and the client's next connection may lead to another server.
-  if (head.status == 503 && head.headers.has_token("Connection", "close")) go_away(Http2Error::kNone);
+  // What has begun goes on. The client's next connection may lead to another server, or have another certificate.
+  if ((head.status == 503 || head.status == 401) && head.headers.has_token("Connection", "close"))
+    go_away(Http2Error::kNone);
 }
 
 // An answer of the server's own.

@@ -161,6 +161,26 @@ check(who(cert=front) == 401, "but is none itself")
 check(who(cert=other, headers=headers) == 401, "one with another name does not")
 check(who(cert=ann, headers=headers) == ("ann", ["dev"]) and who(headers=headers) == 401, "nor does anybody else")
 
+with open(DIR + "/ca.cnf", "w") as f:
+    f.write("[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=any\n[any]\ncommonName=supplied\n")
+open(DIR + "/index", "w").close()
+end = int(time.time()) + 8
+openssl("ca", "-batch", "-config", "ca.cnf", "-cert", "proxies.crt", "-keyfile", "proxies.key", "-in", "front.csr", "-out", "brief.crt",
+        "-extfile", "front.ext", "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(end)))
+kept = s.connect(cert=(DIR + "/brief.crt", front[1]))
+
+
+def on_kept_connection():
+    kept.request("GET", "/api", headers=headers)
+    with kept.getresponse() as response:
+        response.read()
+        return response.status, response.getheader("Connection")
+
+
+check(on_kept_connection()[0] == 200, "a certificate that is about to expire is accepted")
+time.sleep(end + 1.5 - time.time())
+check(on_kept_connection() == (401, "close"), "an open connection does not outlast its certificate")
+
 # ---- service accounts
 account = s.account_token("default", "default")
 code, about = s.call("GET", "/.well-known/openid-configuration", token=account)
