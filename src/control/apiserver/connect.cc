@@ -75,17 +75,26 @@ Status Connect::authorize(const Route& route, const Asker& asker) const {
 }
 
 // A log is read, nothing else is done there.
-Status Connect::admit(const Route& route, const http::Query& query, const api::UserInfo& user) const {
-  if (route.subresource == "log") return {};
+Result<Json> Connect::admit(const Route& route, const http::Query& query, const Asker& asker,
+                            http::ResponseWriter& writer) const {
+  if (route.subresource == "log") return Json();
   api::Request asked;
   asked.verb = route.wants_watch ? api::Verb::kGet : route.verb;
   asked.gvr = route.gvr;
   asked.ns = route.ns;
   asked.name = route.name;
   asked.subresource = route.subresource;
-  asked.user = user;
+  asked.user = asker.user;
   const api::ResourcePtr row = TRY(pipeline_.row_of(asked));
-  return pipeline_.admit_connection(asked, connect_options(route, *row->subresource(route.subresource), query));
+  Json options = connect_options(route, *row->subresource(route.subresource), query);
+  // Admission has to see the container that an annotation of the pod selects.
+  if ((route.subresource == "exec" || route.subresource == "attach") && !options.contains("container"))
+    if (const api::ObjectPtr pod = pipeline_.registry().find(api::kPods, route.ns, route.name))
+      options["container"] = TRY(choose_container(pod->json(), ""));
+  Warnings warnings;
+  Result<Json> admitted = pipeline_.admit_connection(asked, std::move(options), warnings, asker.record.get());
+  for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
+  return admitted;
 }
 
 Status Connect::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
@@ -97,12 +106,8 @@ Status Connect::serve(const http::Request& request, http::ResponseWriter& writer
   } else if (route.subresource == "log" && request.method != "GET" && request.method != "HEAD") {
     return registry::wrong_method();
   }
-  TRY(admit(route, request.query(), asker.user));
-  if (route.subresource != "proxy") {
-    auto pod = pipeline_.registry().find(api::kPods, route.ns, route.name);
-    if (!pod) return object_not_found("pods", route.name);
-    return to_kubelet(request, writer, route, pod, asker);
-  }
+  const Json options = TRY(admit(route, request.query(), asker, writer));
+  if (route.subresource != "proxy") return to_kubelet(request, writer, route, options, asker);
   // Relative links of what is behind need the slash.
   if (route.rest.empty() && (request.method == "GET" || request.method == "HEAD") && !request.is_upgrade()) {
     writer.headers().set("Location",
@@ -130,12 +135,14 @@ Result<http::Upstream> Connect::kubelet_of(const std::string& node, std::string&
 }
 
 Status Connect::to_kubelet(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                           const api::ObjectPtr& object, const Asker& asker) {
+                           const Json& options, const Asker& asker) {
+  const api::ObjectPtr object = pipeline_.registry().find(api::kPods, route.ns, route.name);
+  if (!object) return object_not_found("pods", route.name);
   const Json pod = object->json();
   const std::string node = json::str(pod, {"spec", "nodeName"});
   if (node.empty() && route.subresource != "log")
     return Error(Reason::kBadRequest, "pod " + route.name + " does not have a host assigned");
-  const std::string path = TRY(kubelet_path(route, pod, request.query()));
+  const std::string path = TRY(kubelet_path(route, pod, request.query(), options));
   if (node.empty()) {
     writer.send(204, "text/plain", std::string());  // nothing has been logged, as nothing has run
     if (asker.record) asker.record->answered(204);

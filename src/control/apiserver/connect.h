@@ -38,9 +38,11 @@ class Connect {
   Status serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
 
  private:
-  Status admit(const Route& route, const http::Query& query, const api::UserInfo& user) const;
-  Status to_kubelet(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                    const api::ObjectPtr& pod, const Asker& asker);
+  // Returns the options of the stream (connect_options.h).
+  Result<Json> admit(const Route& route, const http::Query& query, const Asker& asker,
+                     http::ResponseWriter& writer) const;
+  Status to_kubelet(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Json& options,
+                    const Asker& asker);
   Status to_node(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
   Status to_pod(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
   Status to_service(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);

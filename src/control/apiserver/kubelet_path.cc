@@ -18,7 +18,12 @@ std::vector<std::string> names_of(const Json& spec, const char* list) {
   return names;
 }
 
-// The container a stream is about: the one asked for, or the pod's only one (by annotation where there are several).
+void add_parameter(std::string& query, const std::string& name, const std::string& value) {
+  query += (query.empty() ? "?" : "&") + name + "=" + url_encode(value);
+}
+
+}  // namespace
+
 Result<std::string> choose_container(const Json& pod, const std::string& asked) {
   const Json& spec = json::find(pod, "spec");
   const std::string pod_name = json::str(pod, {"metadata", "name"});
@@ -39,37 +44,33 @@ Result<std::string> choose_container(const Json& pod, const std::string& asked) 
   return Error(Reason::kBadRequest, "container " + asked + " is not valid for pod " + pod_name);
 }
 
-void add_parameter(std::string& query, const std::string& name, const std::string& value) {
-  query += (query.empty() ? "?" : "&") + name + "=" + url_encode(value);
-}
-
-}  // namespace
-
-Result<std::string> kubelet_path(const Route& route, const Json& pod, const http::Query& query) {
+Result<std::string> kubelet_path(const Route& route, const Json& pod, const http::Query& query, const Json& options) {
   const std::string where = url_encode(route.ns) + "/" + url_encode(route.name);
   std::string parameters;
   if (route.subresource == "portforward") {
     for (const auto& port : query.all("ports")) add_parameter(parameters, "port", port);
     return "/portForward/" + where + parameters;
   }
-  const std::string container = url_encode(TRY(choose_container(pod, query.get("container"))));
-  if (route.subresource == "log") {
+  const bool is_log = route.subresource == "log";
+  const std::string container =
+      url_encode(TRY(choose_container(pod, is_log ? query.get("container") : json::str(options, "container"))));
+  if (is_log) {
     for (const char* name : {"follow", "previous", "timestamps"})
       if (query.has(name)) add_parameter(parameters, name, query.flag(name) ? "true" : "false");
     for (const char* name : {"sinceSeconds", "sinceTime", "tailLines", "limitBytes", "stream"})
       if (query.has(name)) add_parameter(parameters, name, query.get(name));
     return "/containerLogs/" + where + "/" + container + parameters;
   }
-  if (!query.flag("stdin") && !query.flag("stdout") && !query.flag("stderr"))
+  if (!json::boolean(options, "stdin") && !json::boolean(options, "stdout") && !json::boolean(options, "stderr"))
     return Error(Reason::kBadRequest, "you must specify at least one of stdin, stdout, stderr");
   if (route.subresource == "exec") {
-    if (query.all("command").empty())
-      return Error(Reason::kBadRequest, "you must specify at least one command for the container");
-    for (const auto& command : query.all("command")) add_parameter(parameters, "command", command);
+    const std::vector<std::string> words = json::strings(json::find(options, "command"));
+    if (words.empty()) return Error(Reason::kBadRequest, "you must specify at least one command for the container");
+    for (const std::string& word : words) add_parameter(parameters, "command", word);
   }
   for (auto [theirs, kubelets] :
        {std::pair{"stdin", "input"}, {"stdout", "output"}, {"stderr", "error"}, {"tty", "tty"}})
-    if (query.flag(theirs)) add_parameter(parameters, kubelets, "1");
+    if (json::boolean(options, theirs)) add_parameter(parameters, kubelets, "1");
   return "/" + route.subresource + "/" + where + "/" + container + parameters;
 }
 

@@ -190,11 +190,15 @@ Status Pipeline::validate(admission::Attempt attempt, const Passage& passage) co
   return admitted;
 }
 
-Status Pipeline::admit_connection(const api::Request& request, Json options) const {
+Result<Json> Pipeline::admit_connection(const api::Request& request, Json options, Warnings& warnings,
+                                        audit::Record* record) const {
   const api::ResourcePtr row = TRY(row_of(request));
   admission::Attempt attempt{request, *row, api::Verb::kOther, &options, nullptr, {}};
   attempt.due = due();
-  return p_.admission.connect(attempt, options);
+  const Status admitted = p_.admission.connect(attempt, options);
+  Passage{warnings, record, attempt.due}.note(attempt);
+  TRY(admitted);
+  return options;
 }
 
 MonoTime Pipeline::due() const { return p_.clock.mono() + kWriteTime; }

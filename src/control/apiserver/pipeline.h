@@ -77,8 +77,9 @@ class Pipeline {
   Result<std::unique_ptr<registry::WatchStream>> watch(const api::Request& request, std::function<void()> wake);
 
   // Admission of a stream (connect.h) that is authorised: `request` addresses its subresource, `options` say what is
-  // asked of it.
-  Status admit_connection(const api::Request& request, Json options) const;
+  // asked of it. Returns the options as admission has left them.
+  Result<Json> admit_connection(const api::Request& request, Json options, Warnings& warnings,
+                                audit::Record* record) const;
 
   // Forbidden unless `request.user` may do this.
   Status authorize(const api::Request& request, audit::Record* record = nullptr) const;

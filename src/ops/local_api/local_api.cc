@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "control/apiserver/connect.h"
+#include "control/apiserver/connect_options.h"
 #include "control/apiserver/kubelet_path.h"
 #include "control/apiserver/media.h"
 #include "control/apiserver/render.h"
@@ -282,7 +283,9 @@ Status LocalApi::serve_stream(const http::Request& request, http::ResponseWriter
   for (const api::ObjectPtr& pod : agent_.copies(api::kPods)) {
     if (pod->meta().name != route.name || pod->meta().ns != route.ns) continue;
     http::Request inner = request;
-    inner.target = TRY(apiserver::kubelet_path(route, pod->json(), request.query()));
+    const http::Query query = request.query();
+    inner.target =
+        TRY(apiserver::kubelet_path(route, pod->json(), query, apiserver::connect_options(route, {}, query)));
     inner.raw_path = inner.path = inner.target.substr(0, inner.target.find('?'));
     inner.raw_query = inner.target.size() > inner.raw_path.size() ? inner.target.substr(inner.raw_path.size() + 1) : "";
     return kubelet_.serve_trusted(inner, writer);
