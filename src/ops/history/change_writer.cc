@@ -97,7 +97,6 @@ void ChangeWriter::write_snapshot(const Snapshot& snapshot, const std::atomic<bo
   redactor_ = {};
   if (const auto secrets = snapshot.objects.find("secrets"); secrets != snapshot.objects.end())
     for (const api::ObjectPtr& secret : secrets->second) redactor_.learn(secret->json());
-  snapshot_secret_bytes_ = redactor_.learned_bytes();
 
   std::vector<int64_t> recorded, present;
   journal_.write([&](Store& store) -> Status {
@@ -119,6 +118,7 @@ void ChangeWriter::write_snapshot(const Snapshot& snapshot, const std::atomic<bo
       });
     }
   }
+  snapshot_secret_bytes_ = redactor_.learned_bytes();
   std::ranges::sort(present);
   for (const int64_t id : recorded) {
     if (std::ranges::binary_search(present, id)) continue;
@@ -138,8 +138,10 @@ Status ChangeWriter::write_difference(Store& store, const Change& change, bool h
   Json before = TRY(store.version_at(subject.id(), kEndOfTime));
   // Redacting an unchanged object again could reveal a value that its Secret no longer has.
   const api::Meta recorded = api::parse_meta(before);
-  if (change.after && recorded.revision == change.after->meta().revision && recorded.uid == change.after->meta().uid)
+  if (change.after && recorded.revision == change.after->meta().revision && recorded.uid == change.after->meta().uid) {
+    redactor_.recall(before, *change.after);
     return {};
+  }
   if (json::find(before, "metadata").is_object()) before["metadata"].erase("resourceVersion");
   const Json after = change.after ? redacted(recorded_form(*change.after)) : Json();
   const std::vector<FieldChange> changes = changed_fields(before, after);

@@ -22,6 +22,9 @@ constexpr Stamp kClockTolerance = kMinute, kLongestCorrectedPeriod = 7 * kDay;
 constexpr Stamp kEarliestRealTime = 1'735'689'600 * kSecond;  // 2025
 constexpr char kSinceProperty[] = "since", kBootProperty[] = "boot";
 
+// This empty file, which fits on a full disk, tells the next start why the record ends.
+constexpr char kPausedSuffix[] = ".paused";
+
 Stamp microseconds_in(std::chrono::nanoseconds duration) { return duration.count() / 1000; }
 
 }  // namespace
@@ -57,6 +60,7 @@ bool Journal::resume() {
   }
   if (!last_failure_.empty()) LOG_INFO("history", "the flight recorder is recording again");
   last_failure_.clear();
+  (void)os::remove_file(options_.path + kPausedSuffix);
   was_damaged_ = false;
   return is_recording_ = true;
 }
@@ -98,11 +102,12 @@ Status Journal::record_interruption(const RecordHead& last) {
     return has_rebooted
                ? append_gap(RecordType::kGap, "Rebooted", false, "The machine was shut down or rebooted.")
                : append_gap(RecordType::kGap, "Stopped", false, "Skerry was stopped, or the recorder was off.");
+  if (!last_failure_.empty() || os::exists(options_.path + kPausedSuffix))
+    return append_gap(RecordType::kGap, "WriteFailed", true,
+                      "The recorder could not write" + (last_failure_.empty() ? "" : ": " + last_failure_) + ".");
   if (has_rebooted)
     return append_gap(RecordType::kPower, "PowerLost", true,
                       "The machine lost power or was reset, within 30 minutes after this time.");
-  if (!last_failure_.empty())
-    return append_gap(RecordType::kGap, "WriteFailed", true, "The recorder could not write: " + last_failure_ + ".");
   return append_gap(RecordType::kGap, "Crashed", true,
                     "Skerry was killed or crashed, within 30 minutes after this time.");
 }
@@ -247,10 +252,11 @@ Status Journal::prune(Stamp cutoff) {
 void Journal::fail(const Error& error) {
   if (last_failure_ != error.message) LOG_WARN("history", "the flight recorder pauses: " << error.message);
   last_failure_ = error.message;
-  is_recording_ = false;
+  const bool was_recording = std::exchange(is_recording_, false);
   retry_at_ = clock_.mono() + retry_delay_.next();
   if (!error.is(Reason::kInvalid) && !(store_ && store_->is_corrupt())) {
     if (store_) store_->roll_back();
+    if (was_recording) (void)os::write_file_atomic(options_.path + kPausedSuffix, "", 0600);
     return;
   }
   store_.reset();

@@ -49,6 +49,27 @@ void empty_secret(Json& secret) {
   if (json::find(secret, "metadata").is_object()) overwrite_values(secret["metadata"], "annotations", support::kHidden);
 }
 
+bool has_hidden_value(const Json& value) {
+  if (value.is_string()) return value.get_ref<const std::string&>().contains(support::kHidden);
+  return value.is_structured() && std::any_of(value.begin(), value.end(), has_hidden_value);
+}
+
+// The parts of `text` that stand where `recorded` has kHidden, as far as the rest of both is the same.
+std::vector<std::string_view> hidden_parts(std::string_view recorded, std::string_view text) {
+  constexpr std::string_view kMark = support::kHidden;
+  std::vector<std::string_view> parts;
+  for (size_t at = recorded.find(kMark); at != recorded.npos && text.starts_with(recorded.substr(0, at));) {
+    text.remove_prefix(at);
+    recorded.remove_prefix(at + kMark.size());
+    at = recorded.find(kMark);
+    const size_t end = at == recorded.npos ? text.rfind(recorded) : text.find(recorded.substr(0, at), 1);
+    if (end == text.npos) break;
+    parts.push_back(text.substr(0, end));
+    text.remove_prefix(end);
+  }
+  return parts;
+}
+
 }  // namespace
 
 void Redactor::learn(const Json& secret) {
@@ -56,9 +77,31 @@ void Redactor::learn(const Json& secret) {
   if (json::str(secret, "type").starts_with("helm.sh/")) return;
   for (const auto& [key, encoded] : json::object_or_empty(json::find(secret, "data")).items()) {
     if (!encoded.is_string() || key == "namespace") continue;
-    const std::string value = base64_decode(encoded.get_ref<const std::string&>()).value_or("");
-    scrubber_.learn(std::string_view(value).substr(0, kLongestLearnedBytes));
-    learned_bytes_ += std::min(value.size(), kLongestLearnedBytes);
+    learn_value(base64_decode(encoded.get_ref<const std::string&>()).value_or(""));
+  }
+}
+
+void Redactor::learn_value(std::string_view value) {
+  scrubber_.learn(value.substr(0, kLongestLearnedBytes));
+  learned_bytes_ += std::min(value.size(), kLongestLearnedBytes);
+}
+
+void Redactor::recall(const Json& recorded, const api::Object& object) {
+  if (json::str(recorded, "kind") == "Secret" || !has_hidden_value(recorded)) return;
+  Json redacted = object.json();
+  redact(redacted);
+  learn_differences(recorded, redacted);
+}
+
+void Redactor::learn_differences(const Json& recorded, const Json& redacted) {
+  if (recorded.is_object()) {
+    for (const auto& [key, value] : recorded.items()) learn_differences(value, json::find(redacted, key));
+  } else if (recorded.is_array() && redacted.is_array()) {
+    for (size_t i = 0; i < std::min(recorded.size(), redacted.size()); ++i) learn_differences(recorded[i], redacted[i]);
+  } else if (recorded.is_string() && recorded != redacted && (redacted.is_string() || redacted.is_number())) {
+    const std::string text = redacted.is_string() ? redacted.get<std::string>() : redacted.dump();
+    for (const std::string_view part : hidden_parts(recorded.get_ref<const std::string&>(), text))
+      if (!part.contains(support::kHidden)) learn_value(part);
   }
 }
 

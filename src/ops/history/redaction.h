@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "kube/api/object.h"
 #include "lib/json/json.h"
 #include "ops/support/scrubber.h"
 
@@ -12,6 +13,8 @@ class Redactor {
  public:
   // From now on, this Secret's values are hidden wherever they occur.
   void learn(const Json& secret);
+  // Learns the values that are hidden in the recorded version of an unchanged object, but that no Secret has any more.
+  void recall(const Json& recorded, const api::Object& object);
   // It also remembers the values of Secrets that have changed, so its owner must replace it when this gets large.
   size_t learned_bytes() const { return learned_bytes_; }
 
@@ -23,6 +26,8 @@ class Redactor {
   std::string redact_text(std::string_view text) const { return scrubber_.scrub(text); }
 
  private:
+  void learn_value(std::string_view value);
+  void learn_differences(const Json& recorded, const Json& redacted);
   void redact_field(std::string_view field, Json& value) const;
 
   support::Scrubber scrubber_;

@@ -2,6 +2,7 @@
 """The flight recorder of one server with a node: past states, authors, restarts, secrets, authorization and faults."""
 import base64
 import contextlib
+import itertools
 import json
 import os
 import sqlite3
@@ -138,6 +139,10 @@ def interruptions(then, old):
     check(old in server.kubectl("get", "pods", "--at", then) and entries(name="db", time=last), "the record survives kill -9")
     check("nothing was recorded at that time" in server.kubectl("get", "pods", "--at", gap["time"]), "a time in a gap has a warning")
 
+    server.patch(CORE + "configmaps/copy", {"data": {"note": "say no " + SECRET}})
+    changes = entries("resource=configmaps&namespace=default&name=copy")[-1]["changes"]
+    check(changes == [{"path": "data.note", "from": "say [hidden]", "to": "say no [hidden]"}], f"a former value stays hidden after a restart: {changes}")
+
     server.stop()
     text = recorded_text()
     check(b"cannot log in with" in text and b"winter" in text, "the scan reads the records")
@@ -171,6 +176,15 @@ def faults():
     check("full" in history(), "on a full disk the server runs, and the history names the cause")
     filler.unlink()
     server.until("recording resumes", lambda: "configmap/while-full" in server.kubectl("get", "cm", "--at", "0s", "-o", "name"))
+
+    sh("dd", "if=/dev/zero", f"of={filler}", check=False)
+    names = (f"large-{i}" for i in itertools.count())
+    server.until("the recorder pauses", lambda: server.must("POST", CORE + "configmaps", {
+        "metadata": {"name": next(names)}, "data": {"noise": os.urandom(50_000).hex(" ")}}) and "pauses" in server.tail(4000).split("recording again")[-1])
+    server.stop()
+    filler.unlink()
+    server.start()
+    check(entries("types=gap")[-1]["reason"] == "WriteFailed", "a stop on a full disk is no crash")
     server.stop()
     sh("umount", str(FILE.parent))
 
