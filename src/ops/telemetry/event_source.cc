@@ -39,7 +39,10 @@ void put_event(Message& request, const Json& event, Labels resource, WallTime no
 class EventSource final : public client::AddOn, client::Reconciler {
  public:
   EventSource(client::AddOnContext& context, std::shared_ptr<Pipeline> pipeline)
-      : clock_(context.clock), pipeline_(std::move(pipeline)), queue_("telemetry-events", *this, context.executor) {
+      : clock_(context.clock),
+        client_(context.client),
+        pipeline_(std::move(pipeline)),
+        queue_("telemetry-events", *this, context.executor) {
     client::Cache& events = context.caches.of(api::kEvents);
     const int64_t queued = json::integer(pipeline_->queue().mark(kEventsMark), "revision");
     // Only the first list is compared with the mark, because a restore of the datastore may have lowered the revision.
@@ -56,13 +59,18 @@ class EventSource final : public client::AddOn, client::Reconciler {
 
  private:
   Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
+    const Result<api::ObjectPtr> system = client_.get(api::kNamespaces, "", "kube-system");
+    const std::string cluster = system ? (*system)->meta().uid : "";
     PerSignal<Message> requests;
     int64_t revision = 0;
     const auto events = std::exchange(*pending_.lock(), {});
     for (const auto& [uid, object] : events) {
       const Json event = object->json();
       const Signal signal = json::str(event, "type") == "Warning" ? Signal::kAlerts : Signal::kEvents;
-      put_event(requests[signal], event, pipeline_->settings().labels, clock_.now());
+      Labels resource = pipeline_->settings().labels;
+      // Loki refuses what is an hour older than the newest entry of its stream, and each queue is sent at its own time.
+      resource.try_emplace("service.instance.id", cluster + "/" + name_of(signal));
+      put_event(requests[signal], event, std::move(resource), clock_.now());
       if (requests[signal].bytes.size() >= kEventRequestBytes)
         pipeline_->push_or_drop(signal, std::exchange(requests[signal], {}));
       revision = std::max(revision, object->meta().revision);
@@ -73,6 +81,7 @@ class EventSource final : public client::AddOn, client::Reconciler {
   }
 
   const Clock& clock_;
+  client::Client& client_;
   const std::shared_ptr<Pipeline> pipeline_;
   Guarded<std::map<std::string, api::ObjectPtr>> pending_;  // by UID
   client::Controller queue_;

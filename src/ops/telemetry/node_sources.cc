@@ -1,5 +1,6 @@
 #include "ops/telemetry/node_sources.h"
 
+#include "lib/base/known_time.h"
 #include "ops/telemetry/receiver.h"
 
 namespace skerry::telemetry {
@@ -50,9 +51,9 @@ void NodeSources::scrape_node() {
         .target = {{"job", "kubelet"}, {"instance", parts_.node}, {"node", parts_.node}, {"metrics_path", path}},
         .external = pipeline.settings().labels,
         .honors_labels = true};
-    const Scraped scraped =
-        series_[path].add_scrape(rules, measured ? Result<std::string>(measured->body) : measured.error(),
-                                 parts_.clock.now(), parts_.clock.mono() - asked, [] { return false; });
+    const Scraped scraped = series_[path].add_scrape(
+        rules, measured ? Result<std::string>(measured->body) : measured.error(), known_time::best(parts_.clock.now()),
+        parts_.clock.mono() - asked, [] { return false; });
     for (const Message& request : scraped.requests) pipeline.push_or_drop(Signal::kSamples, request);
   };
   for (const auto& [source, path] : kNodeMetrics)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/known_time.h"
 #include "ops/telemetry/scrape_request.h"
 
 namespace skerry::telemetry {
@@ -81,7 +82,7 @@ std::string Scraper::scrape(const MonitoredTarget& monitored, SeriesTracker& ser
 // One page at a time bounds the memory. Rising times keep a series in order even if two targets share it.
 std::string Scraper::queue_samples(const std::function<Scraped(WallTime)>& convert) {
   auto last = last_stamp_.lock();
-  const WallTime now = context_.clock.now();
+  const WallTime now = known_time::best(context_.clock.now());
   *last = now < *last - seconds(1) ? now : std::max(now, *last + milliseconds(1));
   const Scraped scraped = convert(*last);
   if (stopped_) return "";

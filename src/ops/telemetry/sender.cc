@@ -68,10 +68,10 @@ bool Sender::may_send(Signal signal) {
 }
 
 void Sender::count(Signal signal, const Verdict& verdict) {
-  const bool has_connected = verdict.status != 0 && clock_.mono() - last_response_ > kConnectionLifetime;
+  if (verdict.sent_bytes == 0) return;
+  const bool has_connected = clock_.mono() - std::exchange(last_response_, clock_.mono()) > kConnectionLifetime;
   const uint64_t bytes = verdict.sent_bytes + kRequestOverheadBytes + (has_connected ? kHandshakeBytes : 0);
-  if (verdict.status != 0) last_response_ = clock_.mono();
-  if (signal == Signal::kAlerts && verdict.status != 0 && !limits_.may_send()) alert_bytes_ += bytes;
+  if (signal == Signal::kAlerts && !limits_.may_send()) alert_bytes_ += bytes;
   limits_.count(bytes);
 }
 

@@ -19,7 +19,7 @@ class StrictBackend final : public Backend {
     if (items.find('!') != std::string::npos)
       return {.outcome = Verdict::kRefused, .status = 400, .message = "too old"};
     *accepted_.lock() += items;
-    return {.outcome = Verdict::kAccepted, .status = 200};
+    return {.outcome = Verdict::kAccepted, .status = 200, .sent_bytes = frames.size()};
   }
   void stop() override {}
 
@@ -57,6 +57,26 @@ TEST_CASE("telemetry sender: alerts pass a closed uplink only within their allow
                       limits, clock);
   for (const MonoTime end = clock.mono() + seconds(60); asked < 20 && clock.mono() < end;) sleep_for(milliseconds(5));
   CHECK(queue.counts(Signal::kAlerts).sent == 1);
+}
+
+class OfflineBackend final : public Backend {
+ public:
+  Verdict send(Signal /*signal*/, const std::string& /*frames*/) override { return {.status = 503}; }
+  void stop() override {}
+};
+
+TEST_CASE("telemetry sender: an attempt that sends nothing costs nothing") {
+  const test_support::TempDir directory;
+  const SystemClock clock;
+  Queue queue(directory.path(), 4 << 20);
+  REQUIRE(queue.push(Signal::kLogs, {"a", 1}));
+  std::atomic<size_t> asked{0}, counted{0};
+  const UplinkLimits limits{.may_send = [&] { return ++asked > 0; },
+                            .count = [&](uint64_t bytes) { counted += bytes; }};
+  const Sender sender(queue, {Signal::kLogs}, std::make_unique<OfflineBackend>(), milliseconds(1), limits, clock);
+  for (const MonoTime end = clock.mono() + seconds(60); asked < 2 && clock.mono() < end;) sleep_for(milliseconds(5));
+  REQUIRE(asked >= 2);
+  CHECK(counted == 0);
 }
 
 TEST_CASE("telemetry sender: only a judgment of the data removes it") {

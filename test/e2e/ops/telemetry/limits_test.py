@@ -29,6 +29,7 @@ check(3 << 20 < size <= 4 << 20, f"the queue stays within its size: {size}")
 s.until("the loss is reported", lambda: "logs were dropped, because the queue is full" in fault(s, s.name))
 s.must("POST", CORE + "events", event("Fire", "Warning"))
 s.until("an alert does not wait for the off-peak window", lambda: collector.having("k8s.event.reason", "Fire"))
+check(collector.having("service.instance.id", s.must("GET", "/api/v1/namespaces/kube-system")["metadata"]["uid"] + "/alerts"), "it has a stream of its own")
 check(logs("sent_total") == 0 and not collector.having("k8s.event.reason", "Scheduled"), "all else does")
 
 s.stop()
