@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Long: it starts a migration for each step.
+# Runs alone: two sets of Kubernetes components overload a small machine.
 """A kill or a power cut at each step of a migration, a rollback and a finish leaves either k3s or Skerry working."""
 import os
 import time

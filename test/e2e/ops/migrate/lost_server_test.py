@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Long: it runs three control planes.
+# Runs alone: two sets of Kubernetes components overload a small machine.
 """Three servers lose power during the verification, and a server that was left out boots its k3s.
 
 Later the first server fails, another one is forced back to k3s, and all hosts follow it."""

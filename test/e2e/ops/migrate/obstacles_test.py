@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Long: it migrates three times.
+# Runs alone: two sets of Kubernetes components overload a small machine.
 """A rollback with a full disk, with an operator that replicates data, and with an agent that has lost k3s."""
 import os
 import signal

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Long: a rollback waits for leases to expire.
+# Runs alone: two sets of Kubernetes components overload a small machine.
 """A volume that two nodes share never has two writers, although the agent is cut off during a rollback."""
 import os
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Long: it runs three control planes.
+# Runs alone: two sets of Kubernetes components overload a small machine.
 """Three servers with etcd and two agents migrate through install.sh, with an agent that is off and one that loses power."""
 from pathlib import Path
 
