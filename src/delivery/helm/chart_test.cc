@@ -77,6 +77,56 @@ TEST_CASE("helm: a subchart may be packed, and may not be missing") {
   CHECK(render(chart_with(files))->objects.at(0) == yaml("{kind: Given, global: {}}"));
 }
 
+// The kinds of the objects of a chart with the subchart `db`, which has the subchart `ui`.
+std::string kinds_with_subcharts(Files files) {
+  files.insert({{"charts/db/Chart.yaml", "{name: db, version: 1.0.0}"},
+                {"charts/db/templates/secrets.yaml", "kind: Db"},
+                {"charts/db/charts/ui/Chart.yaml", "{name: ui, version: 1.0.0}"},
+                {"charts/db/charts/ui/templates/a.yaml", "kind: Ui"}});
+  std::string kinds;
+  for (const Rendered rendered = render(chart_with(files)).value(); const Json& object : rendered.objects)
+    kinds += json::str(object, "kind");
+  return kinds;
+}
+
+TEST_CASE("helm: the .helmignore of a packed chart removes nothing from its subcharts") {
+  CHECK(kinds_with_subcharts({{".helmignore", "secrets.yaml"}}) == "DbUi");
+  CHECK(kinds_with_subcharts({{".helmignore", "secrets.yaml"}, {"secrets.yaml", ""}}) == "Ui");
+  CHECK(kinds_with_subcharts({{".helmignore", "charts/db/charts"}}) == "Db");
+}
+
+TEST_CASE("helm: conditions and tags disable the subcharts that Helm disables") {
+  const auto listing = [](const std::string& entry) { return "dependencies: [{version: 1.0.0, " + entry + "}]"; };
+  Files files{{"requirements.yaml", listing("name: db, condition: 'a,b'")}, {"values.yaml", "b: false"}};
+  CHECK(kinds_with_subcharts(files).empty());
+  files["requirements.yaml"] = listing("name: db, condition: 'a, b'");
+  CHECK(kinds_with_subcharts(files) == "DbUi");
+
+  files["charts/db/requirements.yaml"] = listing("name: ui, tags: [web]");
+  files["charts/db/values.yaml"] = "tags: {web: false}";
+  CHECK(kinds_with_subcharts(files) == "Db");
+  files["values.yaml"] = "tags: {web: true}";
+  CHECK(kinds_with_subcharts(files) == "DbUi");
+  files["values.yaml"] = "tags: {web: false}";
+  files.erase("requirements.yaml");
+  CHECK(kinds_with_subcharts(files) == "DbUi");
+}
+
+TEST_CASE("helm: an alias that Helm would ignore gets a warning") {
+  const auto warnings = [](const std::string& version) {
+    return render(chart_with({{"requirements.yaml", "dependencies: [{name: db, alias: main" + version + "}]"},
+                              {"charts/db/Chart.yaml", "{name: db, version: 1.1.0}"}}))
+        ->warnings.size();
+  };
+  CHECK(warnings(", version: ^1.0.0") == 0);
+  CHECK(warnings(", version: 1.0.0") == 1);
+  CHECK(warnings("") == 1);
+}
+
+TEST_CASE("helm: white space at the end of a document is no part of its last value") {
+  CHECK(render(chart_with({{"templates/a.yaml", "kind: |-\n  abc \n\n"}}))->objects.at(0) == yaml("kind: abc"));
+}
+
 TEST_CASE("helm: a given null is removed by a default that is null, but only at the top level of a chart") {
   const std::string defaults = "{a: null, kept: null, m: {a: null}}";
   const std::string given = "a: null, kept: 1, unknown: null, m: {a: null}";

@@ -150,10 +150,13 @@ class ChartLoader {
   }
 
   // A rule with a slash inside holds from the top, one without at any depth; "!" takes back what those before it said.
+  // Helm applies no rules to a packed chart, whose subcharts have files that they were never meant for. Packing leaves
+  // no ignored file in the chart itself, so one without any counts as packed, unless a rule has a subchart's path.
   Result<tree::Tree> without_ignored(const tree::Tree& files) {
     const std::string bytes = TRY(read(files, ".helmignore"));
     const std::string rules = TRY(in_file(".helmignore", decode_user_bytes(bytes))) + "\ntemplates/.?*";
     std::vector<bool> ignored(files.files().size());
+    bool is_packed = true;
     for (std::string_view rule : split_text(heap_, rules, "\n")) {
       rule = trim(rule);
       if (rule.empty() || rule[0] == '#') continue;
@@ -166,9 +169,12 @@ class ChartLoader {
         const std::string& path = files.files()[i].path;
         if (!pay_for_search(heap_, regex, path.size())) return over_budget();
         // Many a packed chart has "*.tgz" among its rules, and yet has its subcharts.
-        if (regex.search(path) && !(path.starts_with("charts/") && path.ends_with(".tgz"))) ignored[i] = !again;
+        if (!regex.search(path) || (path.starts_with("charts/") && path.ends_with(".tgz"))) continue;
+        ignored[i] = !again;
+        is_packed = is_packed && (again || (path.starts_with("charts/") && !rule.contains('/')));
       }
     }
+    if (is_packed) return files;
     std::vector<tree::File> kept;
     for (size_t i = 0; i < ignored.size(); ++i)
       if (!ignored[i]) kept.push_back(files.files()[i]);
@@ -222,11 +228,12 @@ class ChartLoader {
       if (!heap_.work(100 * all.size())) return over_budget();
       const std::string name = json::str(dependency, "name");
       const auto range = VersionRange::parse(json::str(dependency, "version").substr(0, kLongestChartName));
+      const auto is_in_range = [&](const Found& one) {
+        return range && range->holds(*SemanticVersion::parse(json::str(one.metadata, "version")));
+      };
       Found* best = nullptr;
       for (Found& one : all)
-        if (json::str(one.metadata, "name") == name &&
-            (best == nullptr || (range && range->holds(*SemanticVersion::parse(json::str(one.metadata, "version"))))))
-          best = &one;
+        if (json::str(one.metadata, "name") == name && (best == nullptr || is_in_range(one))) best = &one;
       if (best == nullptr && depth > 0) continue;
       std::optional<Found> fetched;
       if (best == nullptr) {
@@ -235,6 +242,9 @@ class ChartLoader {
       }
       best->listed = true;
       part.children.push_back(TRY(add_part(*best, dependency, part.path + "/charts/", depth + 1)));
+      if (part.children.back()->name != name && (json::find(dependency, "version").is_null() || !is_in_range(*best)))
+        out_.warnings.push_back(part.children.back()->path + ": Helm would ignore this alias, because the dependency " +
+                                in_quotes(name) + " has no version that matches the subchart");
     }
     for (const Found& one : all)
       if (!one.listed) part.children.push_back(TRY(add_part(one, nullptr, part.path + "/charts/", depth + 1)));

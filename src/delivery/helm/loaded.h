@@ -35,6 +35,7 @@ struct TemplateFile {
 struct Chart::Loaded {
   std::deque<Part> parts;               // the top first
   std::vector<TemplateFile> templates;  // in the order of their execution
+  std::vector<std::string> warnings;
   // Files and definitions. Of several the last one counts whose part is enabled.
   std::map<std::string_view, std::vector<std::pair<const Part*, Template>>> named;
 };

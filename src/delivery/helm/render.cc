@@ -116,6 +116,7 @@ Result<void> render_release(Rendering& rendering) {
   Heap& heap = rendering.heap;
   const Part& top = rendering.chart.parts[0];
   TRY(check_installable(top.metadata, rendering.release));
+  rendering.result.warnings = rendering.chart.warnings;
   const Value values = TRY(release_values(rendering));
   for (const Part& part : rendering.chart.parts)
     if (!rendering.disabled.contains(&part)) TRY(read_definitions(rendering, part));

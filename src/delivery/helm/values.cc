@@ -86,10 +86,11 @@ Result<void> coalesce_part(Rendering& rendering, const Part& part, const Value& 
 }
 
 // The first condition that is a boolean decides; else it is on unless its tags that are set are all false.
+// As in Helm, a space after a comma is part of the path.
 bool is_enabled(Heap& heap, const Json& dependency, const Value& values, const Value& tags) {
   const std::string conditions = json::str(dependency, "condition");
-  for (std::string_view path : split_text(heap, conditions, ","))
-    if (const Value value = value_at(heap, values, trim(path)); value.kind() == Value::Kind::kBool) return value.flag();
+  for (std::string_view path : split_text(heap, trim(conditions), ","))
+    if (const Value value = value_at(heap, values, path); value.kind() == Value::Kind::kBool) return value.flag();
   bool enabled = true;
   for (const std::string& tag : json::strings(json::find(dependency, "tags"))) {
     const Value* value = tags.is_map() ? tags.find(tag) : nullptr;
@@ -100,10 +101,16 @@ bool is_enabled(Heap& heap, const Json& dependency, const Value& values, const V
   return enabled;
 }
 
-void find_disabled(Rendering& rendering, const Part& part, const Value& values, const Value& tags) {
+// Helm looks at no condition below a chart that lists no dependencies.
+void find_disabled(Rendering& rendering, const Part& part, const Value& values, const Value& tags_above) {
+  Heap& heap = rendering.heap;
+  const bool is_off = rendering.disabled.contains(&part);
+  if (!is_off && json::find(part.metadata, "dependencies").is_null()) return;
+  const Value tags = tags_above.is_map() ? tags_above.deep_copy() : heap.map();
+  if (const Json& own = json::find(part.values, "tags"); own.is_object() && &part != &rendering.chart.parts[0])
+    fill_in(tags, heap.view(own, Numbers::kAsTyped), false);
   for (const Part* child : part.children) {
-    if (rendering.disabled.contains(&part) || !is_enabled(rendering.heap, child->dependency, values, tags))
-      rendering.disabled.insert(child);
+    if (is_off || !is_enabled(heap, child->dependency, values, tags)) rendering.disabled.insert(child);
     const Value* below = values.is_map() ? values.find(child->name) : nullptr;
     find_disabled(rendering, *child, below != nullptr ? *below : Value(), tags);
   }
