@@ -31,11 +31,11 @@ Step texts_step(const char* kind, const Json& texts, std::vector<FieldSpec> spec
       kind, [texts = words_in(texts), specs = std::move(specs)](ResMap& m) { return add_texts(m, texts, specs); }, {}};
 }
 
-Step patch_step(const char* kind, std::vector<Patch> patches, const Json* const& openapi) {
+Step patch_step(const char* kind, std::vector<Patch> patches, const MergeContext& context) {
   return {kind,
-          [patches = std::move(patches), &openapi](ResMap& m) -> Status {
+          [patches = std::move(patches), &context](ResMap& m) -> Status {
             for (const auto& patch : patches) {
-              TRY(apply_patch(m, patch, openapi));
+              TRY(apply_patch(m, patch, context));
               m.drop_empty();
             }
             return {};
@@ -44,12 +44,12 @@ Step patch_step(const char* kind, std::vector<Patch> patches, const Json* const&
 }
 
 Status add_patches(std::vector<Step>& out, const Kustomization& k, const Loader& loader, const char* field,
-                   const char* kind, const Json* const& openapi) {
+                   const char* kind, const MergeContext& context) {
   for (const auto& entry : k.list(field)) {
     auto patch = TRY(read_patch(loader, entry, kind));
     std::vector<Patch> one;
     one.push_back(std::move(patch));
-    out.push_back(patch_step(kind, std::move(one), openapi));
+    out.push_back(patch_step(kind, std::move(one), context));
   }
   return {};
 }
@@ -138,7 +138,7 @@ Status apply_sort_options(ResMap& resources, const Json& options) {
 }
 
 Result<std::vector<Step>> field_transformers(const Kustomization& k, const Loader& loader,
-                                             const TransformerConfig& config, const Json* const& openapi) {
+                                             const TransformerConfig& config, const MergeContext& context) {
   std::vector<Step> out;
   if (const Json& merges = k.list("patchesStrategicMerge"); !merges.empty()) {
     std::vector<Patch> patches;
@@ -146,9 +146,9 @@ Result<std::vector<Step>> field_transformers(const Kustomization& k, const Loade
       patches.push_back(TRY(read_merge_patch(loader, entry.is_string() ? entry.get<std::string>() : "")));
     if (std::ranges::all_of(patches, [](const Patch& patch) { return patch.merges.empty(); }))
       return bad("patch appears to be empty; files=[" + join(json::strings(merges), " ") + "], Patch=\"\"");
-    out.push_back(patch_step("PatchStrategicMergeTransformer", std::move(patches), openapi));
+    out.push_back(patch_step("PatchStrategicMergeTransformer", std::move(patches), context));
   }
-  TRY(add_patches(out, k, loader, "patches", "PatchTransformer", openapi));
+  TRY(add_patches(out, k, loader, "patches", "PatchTransformer", context));
   if (std::string ns = k.text("namespace"); !ns.empty())
     out.push_back(
         {"NamespaceTransformer", [ns, &config](ResMap& m) { return set_namespace(m, ns, config.name_space); }, {}});
@@ -161,7 +161,7 @@ Result<std::vector<Step>> field_transformers(const Kustomization& k, const Loade
   TRY(add_labels(out, k, config));
   if (const Json& annotations = json::find(k.fields, "commonAnnotations"); !json::object_or_empty(annotations).empty())
     out.push_back(texts_step("AnnotationsTransformer", annotations, config.common_annotations));
-  TRY(add_patches(out, k, loader, "patchesJson6902", "PatchJson6902Transformer", openapi));
+  TRY(add_patches(out, k, loader, "patchesJson6902", "PatchJson6902Transformer", context));
   for (const auto& replica : k.list("replicas"))
     out.push_back({"ReplicaCountTransformer",
                    [name = json::str(replica, "name"), count = json::integer(replica, "count"), &config](ResMap& m) {
@@ -180,7 +180,7 @@ Result<std::vector<Step>> field_transformers(const Kustomization& k, const Loade
   return out;
 }
 
-Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, const Json* const& openapi) {
+Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, const MergeContext& context) {
   std::string kind = plugin.gvk().kind;
   if (plugin.node.text({"apiVersion"}) != "builtin") return external(plugin);
   Json config = to_json_yaml11(plugin.node);
@@ -231,7 +231,7 @@ Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, co
     std::vector<Patch> patches;
     patches.push_back(TRY(read_patch(loader, config, kind)));
     return patch_step(kind == "PatchTransformer" ? "PatchTransformer" : "PatchJson6902Transformer", std::move(patches),
-                      openapi);
+                      context);
   }
   if (kind == "PatchStrategicMergeTransformer") {
     std::vector<Patch> patches;
@@ -240,7 +240,7 @@ Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, co
     if (std::string text = json::str(config, "patches"); !text.empty())
       patches.push_back(TRY(parse_merge_patches(text)));
     if (patches.empty()) return bad("empty file path and empty patch content");
-    return patch_step("PatchStrategicMergeTransformer", std::move(patches), openapi);
+    return patch_step("PatchStrategicMergeTransformer", std::move(patches), context);
   }
   if (kind == "ReplacementTransformer") {
     std::vector<Json> replacements;

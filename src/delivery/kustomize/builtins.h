@@ -9,6 +9,7 @@
 #include "delivery/kustomize/config.h"
 #include "delivery/kustomize/kustomization.h"
 #include "delivery/kustomize/loader.h"
+#include "delivery/kustomize/merge.h"
 #include "delivery/kustomize/origin.h"
 #include "delivery/kustomize/resource.h"
 
@@ -20,13 +21,13 @@ struct Step {
   std::optional<Origin> origin;
 };
 
-// The transformers of a kustomization's own fields, in kustomize's order. All patches are read here. `openapi` is
+// The transformers of a kustomization's own fields, in kustomize's order. All patches are read here. `context` is
 // looked at when a step runs; it and the loader outlive the steps.
 Result<std::vector<Step>> field_transformers(const Kustomization& k, const Loader& loader,
-                                             const TransformerConfig& config, const Json* const& openapi);
+                                             const TransformerConfig& config, const MergeContext& context);
 
 // What a file of `transformers:` (or `validators:`) configures. Programs and containers are errors.
-Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, const Json* const& openapi);
+Result<Step> plugin_transformer(const Resource& plugin, const Loader& loader, const MergeContext& context);
 // What a file of `generators:` makes.
 Result<ResMap> run_plugin_generator(const Resource& plugin, const Loader& loader);
 

@@ -142,6 +142,20 @@ TEST_CASE("kustomize: warnings about deprecated fields come even if the build fa
         "Kustomization automatically.");
 }
 
+TEST_CASE("kustomize: a port of a patch that is ignored gets a warning, until all have a protocol") {
+  const auto built = [](const std::string& protocol) {
+    const std::string service = "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {ports: [";
+    MemoryFiles files(Files{{"/kustomization.yaml", "resources: [s.yaml]\npatches: [{path: p.yaml}]\n"},
+                            {"/s.yaml", service + "{port: 80, protocol: TCP}]}}"},
+                            {"/p.yaml", service + "{port: 443" + protocol + "}, {port: 443, protocol: UDP}]}}"}});
+    return build_output(files, "/", {}).value();
+  };
+  REQUIRE(built("").warnings.size() == 1);
+  CHECK(built("").warnings[0].contains("port \"443\" is ignored"));
+  CHECK(built(", protocol: TCP").warnings.empty());
+  CHECK(json::find(built(", protocol: TCP").resources.at(0), {"spec", "ports"}).size() == 3);
+}
+
 TEST_CASE("kustomize: hostile input ends soon") {
   std::string bomb = "a: &a [x,x,x,x,x,x,x,x,x,x]\n";
   for (char c = 'b'; c < 'k'; ++c)

@@ -196,9 +196,15 @@ Result<Directive> take_list_directive(Node& patch) {
 
 // ---- merging -----------------------------------------------------------------------------------------------
 
-Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, int depth);
+struct Walk {
+  const MergeContext& context;
+  int depth = 0;
+  Walk deeper() const { return {context, depth + 1}; }
+};
 
-Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema& schema, int depth) {
+Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, Walk walk);
+
+Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema& schema, Walk walk) {
   if (missing(object)) {
     if (patch_in == nullptr) {
       if (object == nullptr || object->value.empty()) return Merged();
@@ -214,7 +220,7 @@ Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema&
   Node out = directive == Directive::kReplace || missing(object) ? Node::map() : *object;
   for (const auto& f : patch.fields) {
     const Node* old = out.find(f.name);
-    Merged value = TRY(merge(old, &f.value, facts_of(schema, f.name), depth + 1));
+    Merged value = TRY(merge(old, &f.value, facts_of(schema, f.name), walk.deeper()));
     if (value) out.set(f.name, std::move(*value));
     else out.erase(f.name);
   }
@@ -223,7 +229,7 @@ Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema&
       ++i;
       continue;
     }
-    Merged value = TRY(merge(&out.fields[i].value, nullptr, facts_of(schema, out.fields[i].name), depth + 1));
+    Merged value = TRY(merge(&out.fields[i].value, nullptr, facts_of(schema, out.fields[i].name), walk.deeper()));
     if (value) out.fields[i++].value = std::move(*value);
     else out.fields.erase(out.fields.begin() + static_cast<std::ptrdiff_t>(i));
   }
@@ -256,7 +262,7 @@ void remove_elements(Node& list, const std::string& key, const std::string* valu
 }
 
 // One key: what the patch names comes first, in the patch's order, then the rest of the object's list.
-Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& key, const Facts& facts, int depth) {
+Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& key, const Facts& facts, Walk walk) {
   std::vector<std::string> values;
   std::set<std::string> seen;
   for (const Node* from : {static_cast<const Node*>(&patch), static_cast<const Node*>(&object)})
@@ -278,7 +284,7 @@ Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& k
     const Node* old = find_element(object, key, value);
     const Node* change = find_element(patch, key, value);
     bool replaces = change != nullptr && change->text({"$patch"}) == "replace";
-    Merged merged = TRY(merge(old, change, element, depth + 1));
+    Merged merged = TRY(merge(old, change, element, walk.deeper()));
     if (!merged || (merged->is_map() && merged->fields.empty())) {
       remove_elements(object, key, &value);
       continue;
@@ -300,7 +306,7 @@ Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& k
 // Several keys (ports: number and protocol) where some element has the later ones. What is new comes first, then the
 // object's list in its order. An element that leaves a later key out only pairs with one that does too, and is dropped
 // where the other list tells the later key for the same first key.
-Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts& facts, int depth) {
+Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts& facts, Walk walk) {
   const std::string& first = facts.keys[0];
   auto rest = [&](const Node& n) {
     std::vector<std::string> out;
@@ -322,10 +328,14 @@ Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts&
     for (const Node* list : {&object, &patch})
       for (const auto& other : list->items)
         if (same_first(other, change) && has_rest(other) != told && (list == &object || !told)) contradicted = true;
-    if (contradicted) continue;
+    if (contradicted) {
+      walk.context.warn("# Warning: as in kustomize, a patch of " + first + " " + quoted_text(key_text(change, first)) +
+                        " is ignored, because only some of its entries have " + facts.keys[1] + ". Set it in all.");
+      continue;
+    }
     auto it = std::find_if(kept.items.begin(), kept.items.end(),
                            [&](const Node& n) { return same_first(n, change) && rest(n) == rest(change); });
-    Merged merged = TRY(merge(it != kept.items.end() ? &*it : nullptr, &change, element, depth + 1));
+    Merged merged = TRY(merge(it != kept.items.end() ? &*it : nullptr, &change, element, walk.deeper()));
     bool replaces = change.text({"$patch"}) == "replace";
     if (it == kept.items.end()) {
       if (merged) out.items.push_back(std::move(*merged));
@@ -339,13 +349,13 @@ Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts&
   for (const auto& item : kept.items) last[{key_text(item, first), rest(item)}] = &item;
   for (auto& item : kept.items) {
     if (has_rest(item) && last[{key_text(item, first), rest(item)}] != &item) continue;
-    Merged merged = TRY(merge(&item, nullptr, element, depth + 1));
+    Merged merged = TRY(merge(&item, nullptr, element, walk.deeper()));
     if (merged) out.items.push_back(std::move(*merged));
   }
   return Merged(std::move(out));
 }
 
-Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts& facts, int depth) {
+Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts& facts, Walk walk) {
   if (patch_in != nullptr && patch_in->is_null()) return Merged();
   if (!facts.merges) return Merged(patch_in != nullptr ? *patch_in : *object);
   Node patch = patch_in != nullptr ? *patch_in : Node::list();
@@ -366,23 +376,23 @@ Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts&
     };
     if (std::any_of(base.items.begin(), base.items.end(), has_rest) ||
         std::any_of(patch.items.begin(), patch.items.end(), has_rest))
-      return merge_by_keys(base, patch, facts, depth);
+      return merge_by_keys(base, patch, facts, walk);
   }
-  return merge_by_key(std::move(base), patch, facts.keys[0], facts, depth);
+  return merge_by_key(std::move(base), patch, facts.keys[0], facts, walk);
 }
 
-Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, int depth) {
-  if (depth > json::kMaxDepth) return bad("the patch is nested too deeply");
+Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, Walk walk) {
+  if (walk.depth > json::kMaxDepth) return bad("the patch is nested too deeply");
   const Node* leading = !missing(object) ? object : !missing(patch) ? patch : nullptr;
-  if (leading == nullptr) return merge_map(object, patch, facts.schema, depth);
+  if (leading == nullptr) return merge_map(object, patch, facts.schema, walk);
   for (const Node* n : {object, patch})
     if (!missing(n) && n->kind != leading->kind) return wrong_kind(kind_name(*leading), *n);
   switch (leading->kind) {
     case Node::Kind::kMap:
       return merge_map(object, patch,
-                       facts.schema.known() ? facts.schema : schema_of(object, patch, facts.schema.openapi), depth);
+                       facts.schema.known() ? facts.schema : schema_of(object, patch, facts.schema.openapi), walk);
     case Node::Kind::kList:
-      return merge_list(object, patch, facts, depth);
+      return merge_list(object, patch, facts, walk);
     default:
       if (patch == nullptr) return Merged(*object);
       if (patch->is_null()) return Merged();
@@ -395,9 +405,9 @@ Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, 
 
 }  // namespace
 
-Status strategic_merge(Node& object, const Node& patch, const Json* openapi) {
-  Facts facts{schema_of(&object, &patch, openapi), false, {}};
-  Merged merged = TRY(merge(&object, &patch, facts, 0));
+Status strategic_merge(Node& object, const Node& patch, const MergeContext& context) {
+  Facts facts{schema_of(&object, &patch, context.openapi), false, {}};
+  Merged merged = TRY(merge(&object, &patch, facts, {context}));
   object = merged ? std::move(*merged) : Node();
   return {};
 }

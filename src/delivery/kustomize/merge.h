@@ -5,6 +5,8 @@
 // there, lists of kinds the schema does not know are replaced, and a `null` that was written out survives.
 #pragma once
 
+#include <functional>
+
 #include "delivery/kustomize/node.h"
 
 namespace skerry::kustomize {
@@ -12,8 +14,14 @@ namespace skerry::kustomize {
 // With this member, an OpenAPI document adds to the built-in schema instead of replacing it.
 inline constexpr const char* kExtendsBuiltIn = "x-extends-built-in";
 
+struct MergeContext {
+  // A document given by `openapi: {path: ...}`, which takes the place of the built-in schema; or null.
+  const Json* openapi = nullptr;
+  std::function<void(const std::string&)> warn = [](const std::string&) {};
+};
+
 // Changes `object` by `patch`; an object that the patch deletes ends as an empty node. BadRequest where a map meets a
-// list. `openapi`: a document given by `openapi: {path: ...}`, which takes the place of the built-in schema; or null.
-Status strategic_merge(Node& object, const Node& patch, const Json* openapi = nullptr);
+// list.
+Status strategic_merge(Node& object, const Node& patch, const MergeContext& context = {});
 
 }  // namespace skerry::kustomize

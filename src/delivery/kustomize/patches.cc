@@ -83,11 +83,11 @@ Status apply_json(Resource& r, const Json& operations) {
   return {};
 }
 
-Status apply_merge(Resource& target, const Resource& patch, const Json* openapi) {
+Status apply_merge(Resource& target, const Resource& patch, const MergeContext& context) {
   std::string name = target.name(), ns = target.ns(), kind = target.gvk().kind;
   if (patch.allow_name_change || patch.allow_kind_change) target.remember_id();
   TRY(Allowance::spend(weight_of(patch.node)));
-  TRY(strategic_merge(target.node, patch.node, openapi));
+  TRY(strategic_merge(target.node, patch.node, context));
   if (target.node.is_empty()) return {};
   if (!patch.allow_kind_change) target.node.set("kind", Node::string(kind));
   if (!patch.allow_name_change) target.set_name(name);
@@ -121,11 +121,11 @@ Result<std::vector<ResourcePtr>> parse_merges(std::string_view text) {
   return parse_resources(text, Duplicates::kFirstWins);
 }
 
-Status apply_merges(ResMap& resources, const Patch& patch, const Json* openapi) {
+Status apply_merges(ResMap& resources, const Patch& patch, const MergeContext& context) {
   for (const auto& merge : patch.merges) {
     if (patch.target.is_null()) {
       auto target = TRY(target_of(resources, *merge));
-      TRY(apply_merge(*target, *merge, openapi));
+      TRY(apply_merge(*target, *merge, context));
       continue;
     }
     auto selector = TRY(Selector::parse(patch.target));
@@ -134,7 +134,7 @@ Status apply_merges(ResMap& resources, const Patch& patch, const Json* openapi) 
       // allowKindChange.
       Resource mine = *merge;
       mine.node.set("apiVersion", Node::string(target->gvk().api_version()));
-      TRY(apply_merge(*target, mine, openapi));
+      TRY(apply_merge(*target, mine, context));
     }
     ResMap checked;  // a changed name may collide
     resources.drop_empty();
@@ -214,8 +214,8 @@ Result<Patch> read_patch(const Loader& loader, const Json& entry, const std::str
   return out;
 }
 
-Status apply_patch(ResMap& resources, const Patch& patch, const Json* openapi) {
-  if (patch.operations.is_null()) return apply_merges(resources, patch, openapi);
+Status apply_patch(ResMap& resources, const Patch& patch, const MergeContext& context) {
+  if (patch.operations.is_null()) return apply_merges(resources, patch, context);
   if (patch.target.is_null()) return bad("must specify a target for JSON patch " + patch.source);
   auto selector = TRY(Selector::parse(patch.target));
   for (const auto& r : selector.select(resources)) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "delivery/kustomize/loader.h"
+#include "delivery/kustomize/merge.h"
 #include "delivery/kustomize/resource.h"
 
 namespace skerry::kustomize {
@@ -22,7 +23,6 @@ Result<Patch> read_merge_patch(const Loader& loader, const std::string& path_or_
 // Several in one text.
 Result<Patch> parse_merge_patches(std::string_view text);
 
-// `openapi`: see strategic_merge().
-Status apply_patch(ResMap& resources, const Patch& patch, const Json* openapi = nullptr);
+Status apply_patch(ResMap& resources, const Patch& patch, const MergeContext& context);
 
 }  // namespace skerry::kustomize

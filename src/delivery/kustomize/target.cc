@@ -46,7 +46,7 @@ Result<Target> Target::open(Build& build, const Loader& loader, const std::optio
     build.openapi_document = to_json(nodes[0]);
     // kustomize has loaded its built-in schema by the time it reads that of a base or a component.
     if (build.targets > 0) (*build.openapi_document)[kExtendsBuiltIn] = true;
-    build.openapi = &*build.openapi_document;
+    build.merging.openapi = &*build.openapi_document;
   }
   build.has_schema = build.has_schema || !json::find(k.fields, "openapi").empty();
   ++build.targets;
@@ -290,11 +290,11 @@ Status Target::run_generators(Accumulator& into) {
 }
 
 Status Target::run_transformers(Accumulator& into) {
-  auto steps = TRY(field_transformers(kustomization_, loader_, into.config, build_->openapi));
+  auto steps = TRY(field_transformers(kustomization_, loader_, into.config, build_->merging));
   for (auto& step : steps) step.origin = made_by(step.kind);
   auto configured = TRY(plugins(kustomization_.list("transformers")));
   for (const auto& plugin : configured.all()) {
-    auto step = TRY(plugin_transformer(*plugin, loader_, build_->openapi));
+    auto step = TRY(plugin_transformer(*plugin, loader_, build_->merging));
     step.origin = plugin_origin(*plugin);
     steps.push_back(std::move(step));
   }
@@ -309,7 +309,7 @@ Status Target::run_transformers(Accumulator& into) {
 Status Target::run_validators(Accumulator& into) {
   auto configured = TRY(plugins(kustomization_.list("validators")));
   for (const auto& plugin : configured.all()) {
-    auto step = TRY(plugin_transformer(*plugin, loader_, build_->openapi));
+    auto step = TRY(plugin_transformer(*plugin, loader_, build_->merging));
     std::vector<Json> before;
     for (const auto& r : into.resources.all()) before.push_back(to_json(r->node));
     TRY(step.run(into.resources));

@@ -1,12 +1,14 @@
 // Target: one folder with a kustomization, and all that its resources and components are made of.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "delivery/kustomize/builtins.h"
 #include "delivery/kustomize/kustomize.h"
+#include "delivery/kustomize/merge.h"
 #include "delivery/kustomize/vars.h"
 
 namespace skerry::kustomize {
@@ -23,11 +25,15 @@ struct Build {
 
   std::vector<std::string> metadata;     // the outermost kustomization's buildMetadata
   std::optional<Json> openapi_document;  // given by a kustomization's `openapi.path`
-  const Json* openapi = nullptr;         // it, once there is one
   bool has_schema = false;               // a kustomization has chosen one: the first wins
   size_t targets = 0;                    // opened so far
   size_t resources = 0;                  // read and generated, for the bound
   size_t charts = 0;                     // rendered, for the bound
+
+  // A patch may have many targets.
+  MergeContext merging{.warn = [this](const std::string& text) {
+    if (std::ranges::count(warnings, text) == 0) warn(text);
+  }};
 };
 
 // What gathers on the way up: resources, where their fields are, vars.

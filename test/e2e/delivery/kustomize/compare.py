@@ -6,6 +6,7 @@ compare.py [--keep] KUBECTL PROGRAM... [-- CASE...]
 A case is a text file: lines "=== path" begin the files of a folder. The build starts in `top` if there is such a folder,
 else in the folder itself. Standard output and the exit code must be the same. Standard error must be the same too, apart
 from addresses that Go prints; where a case has a line "# stderr: differs" before its first file it need only not be empty.
+With "# stderr: adds warnings", kubectl must print nothing there, and the program must warn about what both ignore.
 """
 import os
 import re
@@ -82,6 +83,9 @@ def main():
             if "# stderr: differs" in options:
                 if bool(want[2].strip()) != bool(got[2].strip()):
                     problems.append("standard error is empty for one of them")
+            elif "# stderr: adds warnings" in options:
+                if want[2] or not got[2] or not all(line.startswith("# Warning: as in kustomize") for line in got[2].splitlines()):
+                    problems.append("standard error")
             elif same_words(want[2]) != same_words(got[2]):
                 problems.append("standard error")
             if problems:
