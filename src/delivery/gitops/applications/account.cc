@@ -45,7 +45,9 @@ Error without_values(Error error, const api::Resource& row, Json object) {
   if (breaks_schema) remove_unknown_fields(api::MergeType(*row.schema), object, unknown);
   for (const std::string& path : unknown) error.message += "; " + path + ": field not declared in schema";
   if (error.details)
-    for (const ErrorCause& cause : error.details->causes) error.message += "; " + cause.field + ": " + cause.reason;
+    for (const ErrorCause& cause : error.details->causes)
+      error.message += "; " + cause.field + ": " + cause.reason +
+                       (cause.message.contains("field is immutable") ? " (the field is immutable)" : "");
   return error;
 }
 
