@@ -93,6 +93,7 @@ TEST_CASE("helm: the .helmignore of a packed chart removes nothing from its subc
   CHECK(kinds_with_subcharts({{".helmignore", "secrets.yaml"}}) == "DbUi");
   CHECK(kinds_with_subcharts({{".helmignore", "secrets.yaml"}, {"secrets.yaml", ""}}) == "Ui");
   CHECK(kinds_with_subcharts({{".helmignore", "charts/db/charts"}}) == "Db");
+  CHECK(kinds_with_subcharts({{".helmignore", "*.bak"}, {"charts/db/templates/a.yaml.bak", "kind: Old"}}) == "DbUi");
 }
 
 TEST_CASE("helm: conditions and tags disable the subcharts that Helm disables") {
@@ -121,10 +122,6 @@ TEST_CASE("helm: an alias that Helm would ignore gets a warning") {
   CHECK(warnings(", version: ^1.0.0") == 0);
   CHECK(warnings(", version: 1.0.0") == 1);
   CHECK(warnings("") == 1);
-}
-
-TEST_CASE("helm: white space at the end of a document is no part of its last value") {
-  CHECK(render(chart_with({{"templates/a.yaml", "kind: |-\n  abc \n\n"}}))->objects.at(0) == yaml("kind: abc"));
 }
 
 TEST_CASE("helm: a given null is removed by a default that is null, but only at the top level of a chart") {

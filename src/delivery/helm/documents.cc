@@ -47,10 +47,16 @@ std::vector<std::string_view> objects_in_document(std::string_view document) {
   return parts;
 }
 
+// Helm also drops the white space after a document, where a tab would be a syntax error.
+std::string_view without_trailing_tabs(std::string_view document) {
+  const size_t end = document.find_last_not_of(" \t\r\n") + 1;
+  return document.find('\t', end) == document.npos ? document : document.substr(0, end);
+}
+
 // `start`: of the template's output, for the line in an error.
 Result<Json> parse_document(Rendering& rendering, const char* start, std::string_view document) {
   Heap& heap = rendering.heap;
-  document = document.substr(0, document.find_last_not_of(" \t\r\n") + 1);  // as Helm does, even in a block scalar
+  document = without_trailing_tabs(document);
   const auto at_its_line = [&] {
     const auto lines = static_cast<size_t>(std::count(start, document.data(), '\n'));
     return std::string(lines, '\n').append(document) + "\n";

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 
 #include "delivery/helm/rendering.h"
 #include "lib/base/semver.h"
@@ -77,6 +78,13 @@ bool needs_decoding(std::string_view text) {
          (text.find('\n') == text.npos && text.find('\r') != text.npos);
 }
 
+// Among its templates, a packed subchart has nothing like a README or an editor's backup.
+bool is_file_of_packed_subchart(std::string_view path) {
+  const auto has_suffix = [&](const char* suffix) { return path.ends_with(suffix); };
+  return path.starts_with("charts/") && (!path.contains("/templates/") ||
+                                         std::ranges::any_of(std::array{".yaml", ".yml", ".tpl", ".txt"}, has_suffix));
+}
+
 class ChartLoader {
  public:
   ChartLoader(Chart::Loaded& out, const DependencyReader& read_dependency)
@@ -150,8 +158,8 @@ class ChartLoader {
   }
 
   // A rule with a slash inside holds from the top, one without at any depth; "!" takes back what those before it said.
-  // Helm applies no rules to a packed chart, whose subcharts have files that they were never meant for. Packing leaves
-  // no ignored file in the chart itself, so one without any counts as packed, unless a rule has a subchart's path.
+  // Helm applies no rules to a packed chart, whose subcharts have files that they were never meant for. A chart counts
+  // as packed unless a rule has a subchart's path, or matches a file that packing would not have left.
   Result<tree::Tree> without_ignored(const tree::Tree& files) {
     const std::string bytes = TRY(read(files, ".helmignore"));
     const std::string rules = TRY(in_file(".helmignore", decode_user_bytes(bytes))) + "\ntemplates/.?*";
@@ -171,7 +179,7 @@ class ChartLoader {
         // Many a packed chart has "*.tgz" among its rules, and yet has its subcharts.
         if (!regex.search(path) || (path.starts_with("charts/") && path.ends_with(".tgz"))) continue;
         ignored[i] = !again;
-        is_packed = is_packed && (again || (path.starts_with("charts/") && !rule.contains('/')));
+        is_packed = is_packed && (again || (!rule.contains('/') && is_file_of_packed_subchart(path)));
       }
     }
     if (is_packed) return files;

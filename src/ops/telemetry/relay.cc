@@ -33,8 +33,7 @@ class HubBackend final : public Backend {
     const auto response = client_.send(upload_request(server->url + kRelayRoute + "/" + name_of(signal), frames));
     if (!response) return {.message = "the server is unreachable: " + response.error().message};
     Verdict verdict = verdict_of_hub(*response);
-    // The site's own server answers with these while it cannot reach the hub.
-    verdict.sent_bytes = response->status == 502 || response->status == 503 ? 0 : frames.size();
+    verdict.sent_bytes = response->status == 200 ? frames.size() : 0;
     return verdict;
   }
 
