@@ -396,8 +396,7 @@ Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, 
     default:
       if (patch == nullptr) return Merged(*object);
       if (patch->is_null()) return Merged();
-      // The new value keeps the quotes that the old one needed, so "80" becomes "8080".
-      if (!missing(object) && object->quoted && !Node::plain(object->value).is_string())
+      if (walk.context.keeps_quotes && !missing(object) && object->quoted && !Node::plain(object->value).is_string())
         return Merged(Node::string(patch->value));
       return Merged(*patch);
   }

@@ -17,6 +17,7 @@ inline constexpr const char* kExtendsBuiltIn = "x-extends-built-in";
 struct MergeContext {
   // A document given by `openapi: {path: ...}`, which takes the place of the built-in schema; or null.
   const Json* openapi = nullptr;
+  bool keeps_quotes = false;  // 8080 in place of "80" is a string, as it is in a patch but not in a chart's values
   std::function<void(const std::string&)> warn = [](const std::string&) {};
 };
 

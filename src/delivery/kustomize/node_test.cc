@@ -96,7 +96,7 @@ TEST_CASE("kustomize merge: what a patch adds comes first, unknown kinds' lists 
                "{spec: {containers: [{name: a, $patch: delete}]}}") ==
         R"({"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"name":"b"}]}})");
   CHECK(merged("{apiVersion: v1, kind: Pod}", "{$patch: delete}") == "null");
-  CHECK(merged("{kind: Foo, a: '1.9', b: x}", "{a: 1.10, b: 4}") == R"({"a":"1.10","b":4,"kind":"Foo"})");
+  CHECK(merged("{on: 'true'}", "{on: false}") == R"({"on":false})");  // as in a chart's values
   CHECK(merged("{apiVersion: v1, kind: Pod, spec: {a: [1]}}", "{spec: {a: {b: c}}}") ==
         "wrong node kind: expected SequenceNode but got MappingNode: node contents:\n{b: c}\n");
 }

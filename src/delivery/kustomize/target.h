@@ -31,9 +31,9 @@ struct Build {
   size_t charts = 0;                     // rendered, for the bound
 
   // A patch may have many targets.
-  MergeContext merging{.warn = [this](const std::string& text) {
-    if (std::ranges::count(warnings, text) == 0) warn(text);
-  }};
+  MergeContext merging{.keeps_quotes = true, .warn = [this](const std::string& text) {
+                         if (std::ranges::count(warnings, text) == 0) warn(text);
+                       }};
 };
 
 // What gathers on the way up: resources, where their fields are, vars.
