@@ -59,8 +59,7 @@ class EventSource final : public client::AddOn, client::Reconciler {
 
  private:
   Result<client::Outcome> reconcile(const client::Key& /*key*/) override {
-    const Result<api::ObjectPtr> system = client_.get(api::kNamespaces, "", "kube-system");
-    const std::string cluster = system ? (*system)->meta().uid : "";
+    if (cluster_uid_.empty()) cluster_uid_ = TRY(client_.get(api::kNamespaces, "", "kube-system"))->meta().uid;
     PerSignal<Message> requests;
     int64_t revision = 0;
     const auto events = std::exchange(*pending_.lock(), {});
@@ -69,7 +68,7 @@ class EventSource final : public client::AddOn, client::Reconciler {
       const Signal signal = json::str(event, "type") == "Warning" ? Signal::kAlerts : Signal::kEvents;
       Labels resource = pipeline_->settings().labels;
       // Loki refuses what is an hour older than the newest entry of its stream, and each queue is sent at its own time.
-      resource.try_emplace("service.instance.id", cluster + "/" + name_of(signal));
+      resource.try_emplace("service.instance.id", cluster_uid_ + "/" + name_of(signal));
       put_event(requests[signal], event, std::move(resource), clock_.now());
       if (requests[signal].bytes.size() >= kEventRequestBytes)
         pipeline_->push_or_drop(signal, std::exchange(requests[signal], {}));
@@ -82,6 +81,7 @@ class EventSource final : public client::AddOn, client::Reconciler {
 
   const Clock& clock_;
   client::Client& client_;
+  std::string cluster_uid_;
   const std::shared_ptr<Pipeline> pipeline_;
   Guarded<std::map<std::string, api::ObjectPtr>> pending_;  // by UID
   client::Controller queue_;

@@ -164,7 +164,7 @@ check(who(cert=ann, headers=headers) == ("ann", ["dev"]) and who(headers=headers
 with open(DIR + "/ca.cnf", "w") as f:
     f.write("[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=any\n[any]\ncommonName=supplied\n")
 open(DIR + "/index", "w").close()
-end = int(time.time()) + 8
+end = int(time.time()) + 20
 openssl("ca", "-batch", "-config", "ca.cnf", "-cert", "proxies.crt", "-keyfile", "proxies.key", "-in", "front.csr", "-out", "brief.crt",
         "-extfile", "front.ext", "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(end)))
 kept = s.connect(cert=(DIR + "/brief.crt", front[1]))
@@ -178,7 +178,7 @@ def on_kept_connection():
 
 
 check(on_kept_connection()[0] == 200, "a certificate that is about to expire is accepted")
-time.sleep(end + 1.5 - time.time())
+time.sleep(max(0, end + 1.5 - time.time()))
 check(on_kept_connection() == (401, "close"), "an open connection does not outlast its certificate")
 
 # ---- service accounts
