@@ -325,6 +325,8 @@ Status load_target_options(Options& options, const Target& target, const Args& a
 Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, Removal& remove) {
   if (const auto in_place = keep_last_datastore(settings.layout, evidence)) TRY(remove.retain(*in_place));
   for (const RetainedData& data : TRY(find_retained_data(settings))) TRY(remove.retain(data));
+  for (const std::string& path : TRY(earlier_files(settings.layout.data_dir)))
+    TRY(remove.retain({path, "it was there before Skerry first started"}));
   remove.entries(settings.layout.data_dir, kDataEntries);
   return {};
 }

@@ -142,6 +142,17 @@ check("Skerry has not used it" in sh(SKERRY, "uninstall", *flags).stdout and the
 check(os.path.exists(TOP + "/log/pods/theirs"), "and no logs")
 refused = sh(SKERRY, "killall", *flags, "--run-dir", TOP + "/engine", check=False)
 check("another program's files" in refused.stderr and os.path.exists(TOP + "/engine/netns/vpn"), "killall refuses a mistyped run directory")
+earlier = [pathlib.Path(TOP, "used/data", file) for file in ("server/audit.yaml", "server/shop/orders", "upgrade/notes")]
+for file in earlier:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.touch()
+used = Server(net=False, data=TOP + "/used")
+used.stop()
+used.start()
+used.stop()
+said = sh(SKERRY, "uninstall", *flags, *used.own).stdout
+left = [file for file in pathlib.Path(TOP, "used/data").rglob("*") if file.is_file()]
+check(sorted(left) == earlier, f"uninstall keeps what was there before the first start, and nothing else: {left} {said}")
 sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
 listed = Server(net=False, data=TOP + "/listed")
 check(listed.alive(), "the directories that `skerry images` has created are not another program's")
