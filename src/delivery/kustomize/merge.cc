@@ -196,15 +196,15 @@ Result<Directive> take_list_directive(Node& patch) {
 
 // ---- merging -----------------------------------------------------------------------------------------------
 
-struct Walk {
+struct MergeLevel {
   const MergeContext& context;
   int depth = 0;
-  Walk deeper() const { return {context, depth + 1}; }
+  MergeLevel deeper() const { return {context, depth + 1}; }
 };
 
-Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, Walk walk);
+Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, MergeLevel level);
 
-Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema& schema, Walk walk) {
+Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema& schema, MergeLevel level) {
   if (missing(object)) {
     if (patch_in == nullptr) {
       if (object == nullptr || object->value.empty()) return Merged();
@@ -220,7 +220,7 @@ Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema&
   Node out = directive == Directive::kReplace || missing(object) ? Node::map() : *object;
   for (const auto& f : patch.fields) {
     const Node* old = out.find(f.name);
-    Merged value = TRY(merge(old, &f.value, facts_of(schema, f.name), walk.deeper()));
+    Merged value = TRY(merge(old, &f.value, facts_of(schema, f.name), level.deeper()));
     if (value) out.set(f.name, std::move(*value));
     else out.erase(f.name);
   }
@@ -229,7 +229,7 @@ Result<Merged> merge_map(const Node* object, const Node* patch_in, const Schema&
       ++i;
       continue;
     }
-    Merged value = TRY(merge(&out.fields[i].value, nullptr, facts_of(schema, out.fields[i].name), walk.deeper()));
+    Merged value = TRY(merge(&out.fields[i].value, nullptr, facts_of(schema, out.fields[i].name), level.deeper()));
     if (value) out.fields[i++].value = std::move(*value);
     else out.fields.erase(out.fields.begin() + static_cast<std::ptrdiff_t>(i));
   }
@@ -262,7 +262,8 @@ void remove_elements(Node& list, const std::string& key, const std::string* valu
 }
 
 // One key: what the patch names comes first, in the patch's order, then the rest of the object's list.
-Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& key, const Facts& facts, Walk walk) {
+Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& key, const Facts& facts,
+                            MergeLevel level) {
   std::vector<std::string> values;
   std::set<std::string> seen;
   for (const Node* from : {static_cast<const Node*>(&patch), static_cast<const Node*>(&object)})
@@ -284,7 +285,7 @@ Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& k
     const Node* old = find_element(object, key, value);
     const Node* change = find_element(patch, key, value);
     bool replaces = change != nullptr && change->text({"$patch"}) == "replace";
-    Merged merged = TRY(merge(old, change, element, walk.deeper()));
+    Merged merged = TRY(merge(old, change, element, level.deeper()));
     if (!merged || (merged->is_map() && merged->fields.empty())) {
       remove_elements(object, key, &value);
       continue;
@@ -306,7 +307,7 @@ Result<Merged> merge_by_key(Node object, const Node& patch, const std::string& k
 // Several keys (ports: number and protocol) where some element has the later ones. What is new comes first, then the
 // object's list in its order. An element that leaves a later key out only pairs with one that does too, and is dropped
 // where the other list tells the later key for the same first key.
-Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts& facts, Walk walk) {
+Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts& facts, MergeLevel level) {
   const std::string& first = facts.keys[0];
   auto rest = [&](const Node& n) {
     std::vector<std::string> out;
@@ -329,13 +330,14 @@ Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts&
       for (const auto& other : list->items)
         if (same_first(other, change) && has_rest(other) != told && (list == &object || !told)) contradicted = true;
     if (contradicted) {
-      walk.context.warn("# Warning: as in kustomize, a patch of " + first + " " + quoted_text(key_text(change, first)) +
-                        " is ignored, because only some of its entries have " + facts.keys[1] + ". Set it in all.");
+      level.context.warn("# Warning: as in kustomize, a patch of " + first + " " +
+                         quoted_text(key_text(change, first)) + " is ignored, because only some of its entries have " +
+                         facts.keys[1] + ". Set it in all.");
       continue;
     }
     auto it = std::find_if(kept.items.begin(), kept.items.end(),
                            [&](const Node& n) { return same_first(n, change) && rest(n) == rest(change); });
-    Merged merged = TRY(merge(it != kept.items.end() ? &*it : nullptr, &change, element, walk.deeper()));
+    Merged merged = TRY(merge(it != kept.items.end() ? &*it : nullptr, &change, element, level.deeper()));
     bool replaces = change.text({"$patch"}) == "replace";
     if (it == kept.items.end()) {
       if (merged) out.items.push_back(std::move(*merged));
@@ -349,13 +351,13 @@ Result<Merged> merge_by_keys(const Node& object, const Node& patch, const Facts&
   for (const auto& item : kept.items) last[{key_text(item, first), rest(item)}] = &item;
   for (auto& item : kept.items) {
     if (has_rest(item) && last[{key_text(item, first), rest(item)}] != &item) continue;
-    Merged merged = TRY(merge(&item, nullptr, element, walk.deeper()));
+    Merged merged = TRY(merge(&item, nullptr, element, level.deeper()));
     if (merged) out.items.push_back(std::move(*merged));
   }
   return Merged(std::move(out));
 }
 
-Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts& facts, Walk walk) {
+Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts& facts, MergeLevel level) {
   if (patch_in != nullptr && patch_in->is_null()) return Merged();
   if (!facts.merges) return Merged(patch_in != nullptr ? *patch_in : *object);
   Node patch = patch_in != nullptr ? *patch_in : Node::list();
@@ -376,27 +378,27 @@ Result<Merged> merge_list(const Node* object, const Node* patch_in, const Facts&
     };
     if (std::any_of(base.items.begin(), base.items.end(), has_rest) ||
         std::any_of(patch.items.begin(), patch.items.end(), has_rest))
-      return merge_by_keys(base, patch, facts, walk);
+      return merge_by_keys(base, patch, facts, level);
   }
-  return merge_by_key(std::move(base), patch, facts.keys[0], facts, walk);
+  return merge_by_key(std::move(base), patch, facts.keys[0], facts, level);
 }
 
-Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, Walk walk) {
-  if (walk.depth > json::kMaxDepth) return bad("the patch is nested too deeply");
+Result<Merged> merge(const Node* object, const Node* patch, const Facts& facts, MergeLevel level) {
+  if (level.depth > json::kMaxDepth) return bad("the patch is nested too deeply");
   const Node* leading = !missing(object) ? object : !missing(patch) ? patch : nullptr;
-  if (leading == nullptr) return merge_map(object, patch, facts.schema, walk);
+  if (leading == nullptr) return merge_map(object, patch, facts.schema, level);
   for (const Node* n : {object, patch})
     if (!missing(n) && n->kind != leading->kind) return wrong_kind(kind_name(*leading), *n);
   switch (leading->kind) {
     case Node::Kind::kMap:
       return merge_map(object, patch,
-                       facts.schema.known() ? facts.schema : schema_of(object, patch, facts.schema.openapi), walk);
+                       facts.schema.known() ? facts.schema : schema_of(object, patch, facts.schema.openapi), level);
     case Node::Kind::kList:
-      return merge_list(object, patch, facts, walk);
+      return merge_list(object, patch, facts, level);
     default:
       if (patch == nullptr) return Merged(*object);
       if (patch->is_null()) return Merged();
-      if (walk.context.keeps_quotes && !missing(object) && object->quoted && !Node::plain(object->value).is_string())
+      if (level.context.keeps_quotes && !missing(object) && object->quoted && !Node::plain(object->value).is_string())
         return Merged(Node::string(patch->value));
       return Merged(*patch);
   }
