@@ -24,12 +24,18 @@ class TenantMark final : public Plugin {
     if (!names_urls(attempt.request.gvr) || !attempt.request.subresource.empty()) return {};
     if (client::is_written_by_tenant(object) || (attempt.existing && !may_change_urls(*attempt.existing, object)))
       return {};
-    if (!TRY(reaches_all_services(attempt.request.user)))
+    if (keeps_mark(attempt, object) || !TRY(reaches_all_services(attempt.request.user)))
       object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
     return {};
   }
 
  private:
+  // A Source that a controller derives from another object follows that object's mark.
+  static bool keeps_mark(const Attempt& attempt, const Json& object) {
+    return attempt.existing && client::is_written_by_tenant(*attempt.existing) && is_apply(attempt, object) &&
+           !(attempt.request.gvr.resource == "sources" && attempt.request.user.name.starts_with("system:skerry-"));
+  }
+
   // A Rollout's labels and annotations can be arguments of its analyses. Removing the mark is such a change, too.
   static bool may_change_urls(const Json& before, const Json& after) {
     const auto differs = [&](std::initializer_list<std::string_view> path) {
@@ -55,6 +61,14 @@ class TenantMark final : public Plugin {
 };
 
 }  // namespace
+
+bool is_apply(const Attempt& attempt, const Json& object) {
+  const auto last_applied = [](const Json& one) {
+    return json::str(one, {"metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"});
+  };
+  return attempt.request.verb == api::Verb::kPatch && (attempt.request.patch_type == api::PatchType::kApply ||
+                                                       last_applied(*attempt.existing) != last_applied(object));
+}
 
 std::unique_ptr<Plugin> make_tenant_mark(const auth::Authorizer& authorizer) {
   return std::make_unique<TenantMark>(authorizer);

@@ -12,4 +12,8 @@ namespace skerry::admission {
 
 std::unique_ptr<Plugin> make_tenant_mark(const auth::Authorizer& authorizer);
 
+// Whether an update to `object` is an apply, which keeps fields that the tenant has set, and so has to keep the mark.
+// By itself, it would drop the mark if the tenant has put that into managedFields or the last-applied annotation.
+bool is_apply(const Attempt& attempt, const Json& object);
+
 }  // namespace skerry::admission

@@ -1,5 +1,6 @@
 #include "control/admission/translated_rights.h"
 
+#include "control/admission/tenant_mark.h"
 #include "kube/api/custom_kind.h"
 #include "kube/api/translated_kind.h"
 #include "kube/client/tenant_calls.h"
@@ -47,16 +48,6 @@ class TranslatedRights final : public Plugin {
  private:
   static bool is_translated(const Attempt& a) {
     return a.row.custom && api::is_translated_definition(api::definition_of(a.row)->meta());
-  }
-
-  // An apply keeps fields that the tenant has set. Whether it drops the mark depends on managedFields or on the
-  // last-applied annotation, which the tenant has written too.
-  static bool is_apply(const Attempt& a, const Json& object) {
-    const auto last_applied = [](const Json& one) {
-      return json::str(one, {"metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"});
-    };
-    return a.request.verb == api::Verb::kPatch &&
-           (a.request.patch_type == api::PatchType::kApply || last_applied(*a.existing) != last_applied(object));
   }
 
   Result<bool> concerns(const Attempt& a) const {

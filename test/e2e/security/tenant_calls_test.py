@@ -132,6 +132,11 @@ template = create(ARGO + "analysistemplates", "AnalysisTemplate", {"metrics": me
 for change in ({"spec": {"metrics": metrics("http://web.bank/")}}, {"metadata": {"annotations": {MARK: None}}}):
     check(MARK in s.call("PATCH", template, change, token=tenant, headers=MERGE)[1]["metadata"].get("annotations", {}),
           f"a tenant's change leaves a mark: {list(change)}")
+APPLY = {"Content-Type": "application/apply-patch+yaml"}
+shared = {"apiVersion": "argoproj.io/v1alpha1", "kind": "AnalysisTemplate", "metadata": {"name": "shared"}, "spec": {"metrics": metrics("http://web/")}}
+applied = ARGO + "analysistemplates/shared?fieldManager=ops"
+code, _ = s.call("PATCH", applied, shared | {"metadata": {"name": "shared", "annotations": {MARK: "true"}}}, token=tenant, headers=APPLY)
+check(code == 201 and MARK in s.must("PATCH", applied, shared, headers=APPLY)["metadata"].get("annotations", {}), "an administrator's apply keeps it")
 
 
 def roll_out(admin: bool) -> str:
