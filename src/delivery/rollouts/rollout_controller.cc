@@ -313,7 +313,9 @@ Status RolloutController::end_runs(const std::vector<api::ObjectPtr>& runs, cons
 Status RolloutController::relieve(const api::Object& deployment, const Observed& observed, const Plan& plan) {
   const std::string when = json::str(observed.spec, {"workloadRef", "scaleDown"}, "never");
   const bool healthy = json::str(plan.status, "phase") == "Healthy";
-  if (when == "never" || (when == "onsuccess" && !healthy)) return {};
+  // As in Argo Rollouts, the Deployment can be scaled up again after the first revision, to take the Rollout's place.
+  const bool has_succeeded = json::str(observed.status, "phase") == "Healthy" && observed.versions.back().revision > 1;
+  if (when == "never" || (when == "onsuccess" && (!healthy || has_succeeded))) return {};
   const int64_t left = std::max<int64_t>(
       0, json::integer(observed.spec, "replicas", 1) - json::integer(plan.status, "availableReplicas"));
   if (json::integer(deployment.json(), {"spec", "replicas"}) <= left) return {};
