@@ -23,6 +23,12 @@ bool may_be_own(const std::string& entry) {
   return entry == "lost+found" || entry == "blobs" || entry == "layers" || entry == "partial" || entry == "tmp";
 }
 
+// Such as a disk that the user has mounted or linked there for Skerry's files.
+bool is_empty_directory(const std::string& path) {
+  const auto entries = os::list_directory(path);
+  return entries && std::ranges::all_of(*entries, [](const std::string& entry) { return entry == "lost+found"; });
+}
+
 }  // namespace
 
 bool was_used_by_skerry(const std::string& data_dir) {
@@ -54,7 +60,9 @@ Status record_earlier_files(const std::string& data_dir) {
   std::string paths;
   for (const std::string directory : {"server/", "agent/", "upgrade/"})
     for (const std::string& name : TRY(os::list_if_present(data_dir + "/" + directory)))
-      if (!std::ranges::contains(kKnownEntries, directory + name)) paths += directory + name + '\0';
+      if (!std::ranges::contains(kKnownEntries, directory + name) &&
+          !is_empty_directory(data_dir + "/" + directory + name))
+        paths += directory + name + '\0';
   return os::write_file_atomic(data_dir + kEarlierFiles, paths, 0600);
 }
 
