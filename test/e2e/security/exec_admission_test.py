@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """Admission policies see the exec that runs, and their changes and warnings take effect."""
+import http.client
+
 import pods
 from lib import Server, check, done, poll
 
@@ -22,7 +24,7 @@ def policy(kind, name, spec, **binding):
 
 
 def exec_without_container():
-    connection = s.connect()
+    connection = http.client.HTTPSConnection(s.host, s.port, context=s.context(), timeout=60)
     connection.request("POST", EXEC, headers={"Authorization": "Bearer " + token, **UPGRADE})
     response = connection.getresponse()
     connection.close()

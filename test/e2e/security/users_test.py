@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Who is who: certificates that were asked for, tokens of a provider, fixed ones, a front proxy, tokens that others check."""
-import http.server, threading
+import http.client, http.server, threading
 from lib import *
 
 net = Net()
@@ -167,7 +167,7 @@ open(DIR + "/index", "w").close()
 end = int(time.time()) + 20
 openssl("ca", "-batch", "-config", "ca.cnf", "-cert", "proxies.crt", "-keyfile", "proxies.key", "-in", "front.csr", "-out", "brief.crt",
         "-extfile", "front.ext", "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(end)))
-kept = s.connect(cert=(DIR + "/brief.crt", front[1]))
+kept = http.client.HTTPSConnection(s.host, s.port, context=s.context((DIR + "/brief.crt", front[1])), timeout=60)
 
 
 def on_kept_connection():
