@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "app/commands/backup_releases.h"
 #include "app/commands/command_line.h"
 #include "app/commands/usage.h"
 #include "app/config/snapshot_settings.h"
@@ -322,6 +323,9 @@ class BackupCommand {
       return Error(Reason::kBadRequest, "--keep-intact and --replace-volumes cannot be used together");
     archive::Source tar = TRY(read(name));
     const auto cluster = TRY(connect());
+    chosen.before_objects = [&](const Json& contents, const std::string& ns) {
+      return prepare_restored_releases(*cluster, contents, ns, print_backup_warning);
+    };
     const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
     if (chosen.replaces_volumes && chosen.ns.empty() && !is_backup_file(name))
       (void)store_of(name).note_return(name, name);  // It undoes a schedule's return to an older one.

@@ -30,11 +30,16 @@ RestoredRelease restored_release_in(const Json& secret) {
   return restored;
 }
 
-Status merge_restored_release(client::Client& client, const std::string& application, Json secret) {
-  const std::string name = restored_release_name(application);
-  secret["metadata"]["name"] = name;
+Json empty_secret_of(const std::string& application) {
+  Json secret;
+  secret["metadata"]["name"] = restored_release_name(application);
   secret["metadata"]["labels"][kRestoredReleaseMark] = "true";
   secret["metadata"]["annotations"][kRestoredReleaseMark] = application;
+  return secret;
+}
+
+Status merge_restored_release(client::Client& client, Json secret) {
+  const std::string name = json::str(secret, {"metadata", "name"});
   auto written = client.create(api::kSecrets, kAdministratorsNamespace, secret);
   if (!written && written.error().is(Reason::kAlreadyExists))
     written = client.patch(api::kSecrets, kAdministratorsNamespace, name, api::PatchType::kMerge, std::move(secret));
@@ -59,18 +64,20 @@ Result<std::vector<RestoredRelease>> RestoredRelease::list(client::Client& clien
   return all;
 }
 
-Status RestoredRelease::write(client::Client& client) const {
-  Json secret;
+Json RestoredRelease::to_secret() const {
+  Json secret = empty_secret_of(application);
   secret["metadata"]["annotations"][kRestoredReleaseAdopter] = adopter;
   if (restored_at != WallTime()) secret["metadata"]["annotations"][kRestoredAt] = format_rfc3339(restored_at);
   for (const auto& [ns, saved] : by_namespace) secret["data"][ns] = base64_encode(json::dump(saved.to_json()));
-  return merge_restored_release(client, application, std::move(secret));
+  return secret;
 }
 
+Status RestoredRelease::write(client::Client& client) const { return merge_restored_release(client, to_secret()); }
+
 Status RestoredRelease::write_leftover(client::Client& client) const {
-  Json secret;
+  Json secret = empty_secret_of(application);
   secret["data"][kLeftoverKey] = base64_encode(json::dump(leftover.to_json()));
-  return merge_restored_release(client, application, std::move(secret));
+  return merge_restored_release(client, std::move(secret));
 }
 
 Status RestoredRelease::expire(client::Client& client) const {

@@ -28,6 +28,7 @@ struct RestoredRelease {
 
   static Result<RestoredRelease> read(client::Client& client, const std::string& application);
   static Result<std::vector<RestoredRelease>> list(client::Client& client);
+  Json to_secret() const;  // It is also a merge patch of the stored one.
   // Namespaces that are stored but not in `by_namespace` stay, because their restores run at the same time.
   Status write(client::Client& client) const;
   Status write_leftover(client::Client& client) const;

@@ -41,6 +41,8 @@ struct BackupOptions {
   std::function<Status(const Json& contents)> restore_releases{};
   // Restoring: gets backup.json to record what the namespace lacks of it. The last call counts. May be null.
   std::function<Status(const Json& contents)> review{};
+  // Restoring: gets backup.json and the namespace when the volumes are filled, but no workload exists yet. May be null.
+  std::function<Status(const Json& contents, const std::string& ns)> before_objects{};
   HookPolicy hooks = HookPolicy::kSkip;
   bool shows_hook_output = false;  // Not in a schedule's status, which users without the right to exec can read.
 };

@@ -261,6 +261,24 @@ Json restored(Json object, const std::string& from, const std::string& to) {
   return object;
 }
 
+Json spec_before_partitioned_update(const Json& object, const Json& objects) {
+  const std::string current = json::str(object, {"status", "currentRevision"});
+  if (kind_of(object) != "StatefulSet.apps" || current == json::str(object, {"status", "updateRevision"}) ||
+      json::integer(object, {"spec", "updateStrategy", "rollingUpdate", "partition"}) == 0)
+    return {};
+  for (const Json& revision : objects) {
+    const Json& pod = json::find(revision, {"data", "spec", "template"});
+    if (kind_of(revision) != "ControllerRevision.apps" || name_of(revision) != current || !pod.is_object()) continue;
+    Json spec = json::find(object, "spec");
+    spec["template"] = pod;
+    spec["template"].erase("$patch");
+    spec["replicas"] = 0;
+    spec.erase("persistentVolumeClaimRetentionPolicy");  // It must not apply to the claims of the missing replicas.
+    return spec;
+  }
+  return {};
+}
+
 std::string static_volume_of(const Json& claim, bool is_copy) {
   const Json& annotations = json::find(claim, {"metadata", "annotations"});
   const bool is_provisioned = annotations.contains(api::storage::kProvisioner) ||

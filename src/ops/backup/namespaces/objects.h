@@ -35,6 +35,9 @@ bool is_selecting_service(const Json& object);
 // For namespace `to`, without what its cluster has given it: uid, status, owners, node, volume. A Service keeps its
 // addresses only in its own namespace.
 Json restored(Json object, const std::string& from, const std::string& to);
+// For a StatefulSet whose partition holds back an update: its spec with the template of the pods below the partition,
+// and no replicas. Null for other objects. `objects` are those of the backup.
+Json spec_before_partitioned_update(const Json& object, const Json& objects);
 // The PersistentVolume that an administrator has created for a claim, or an empty string. Without its name, the claim
 // could bind to the data of another one. A copy in another namespace keeps only a name that the user has chosen.
 std::string static_volume_of(const Json& claim, bool is_copy);

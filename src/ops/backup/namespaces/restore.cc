@@ -6,6 +6,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/crypto/sha256.h"
+#include "lib/json/patch.h"
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/coverage.h"
 #include "ops/backup/namespaces/objects.h"
@@ -56,6 +57,7 @@ class Restorer {
     if (options_.review && options_.skips_refused_objects) TRY(options_.review(contents_));
     VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
     TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
+    if (options_.before_objects) TRY(options_.before_objects(contents_, ns_));
     size_t failures = 0;
     const auto check = [&](const Json& object, const Status& done) {
       failures += !done;
@@ -227,7 +229,9 @@ class Restorer {
     Json wanted = restored(object, from_, ns_);
     const Json owners = known_owners(object);
     if (!owners.empty()) wanted["metadata"]["ownerReferences"] = owners;
-    if (awaits_owner(object) || keeps_field_managers(object)) annotate(wanted, kRestorePending);
+    const Json earlier = spec_before_partitioned_update(object, objects_);
+    if (!earlier.is_null()) wanted["spec"] = earlier;
+    if (awaits_owner(object) || keeps_field_managers(object) || !earlier.is_null()) annotate(wanted, kRestorePending);
     if (awaits_data) annotate(wanted, api::volume_data::kRestoring);
     const std::string volume =
         kind == "PersistentVolumeClaim" && !awaits_data ? static_volume_of(object, from_ != ns_) : "";
@@ -256,8 +260,22 @@ class Restorer {
     return {};
   }
 
+  // Once the controller has made the earlier template its current revision, the update can begin again.
+  Result<Json> patch_that_resumes_update(const Json& object, const std::string& path) {
+    const Json earlier = spec_before_partitioned_update(object, objects_);
+    if (earlier.is_null()) return Json::object();
+    const MonoTime end = cluster_.clock().mono() + options_.patience;
+    for (; json::str(TRY(cluster_.ask("GET", path)), {"status", "currentRevision"}).empty();
+         sleep_for(milliseconds(50))) {
+      TRY(cluster_.goes_on());
+      if (cluster_.clock().mono() >= end)
+        return Error(Reason::kTimeout, "it has no revision yet. Run the restore again");
+    }
+    return json::object_of("spec", json::make_merge_patch(earlier, json::find(object, "spec")));
+  }
+
   Status give_owners(const Json& object, const std::string& path) {
-    Json patch = Json::object();
+    Json patch = TRY(patch_that_resumes_update(object, path));
     // A restore that has failed to create an owner is run again, and then finds the object by the annotation.
     if (options_.skips_refused_objects || !awaits_owner(object))
       patch["metadata"]["annotations"][kRestorePending] = nullptr;

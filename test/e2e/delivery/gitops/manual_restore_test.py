@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""After `skerry backup restore`, a chart keeps its password and its completed Job, and a StatefulSet its partition."""
+import json
+
+import pods
+from applying import chart_archive, helm_chart
+from lib import SKERRY, Server, check, done, sh, temp_dir
+
+CORE, CHARTS = "/api/v1/namespaces/shop/", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
+MOUNT = [{"name": "v", "mountPath": "/v"}]
+archive = temp_dir() + "/shop.tar.gz"
+
+
+def stateful_set(name, version, **spec):
+    container = pods.shell("sleep 999", volumeMounts=MOUNT, env=[{"name": "VERSION", "value": version}])
+    return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name}, "spec": {
+        "selector": {"matchLabels": {"app": name}}, **spec,
+        "template": {"metadata": {"labels": {"app": name}}, "spec": {"terminationGracePeriodSeconds": 0, "containers": [container]}},
+        "volumeClaimTemplates": [{"metadata": {"name": "v"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Mi"}}}}]}}
+
+
+def chart():
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "seed"}, "spec": {"template": {"spec": {
+        "restartPolicy": "Never", "containers": [pods.shell("echo empty >/v/orders", volumeMounts=MOUNT)],
+        "volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "v-till-0"}}]}}}}
+    secret = "\n---\napiVersion: v1\nkind: Secret\nmetadata: {name: db}\ndata:\n  word: {{ randAlphaNum 20 | b64enc }}\n"
+    return chart_archive([job, stateful_set("till", "1")], secret)
+
+
+def backup(*args):
+    sh(SKERRY, "backup", *args, "--config", "/dev/null", *s.own, "--kubeconfig", s.kubeconfig)
+
+
+def install():
+    s.until("HelmCharts are served", lambda: s.admin("GET", CHARTS)[0] == 200)
+    s.must("POST", CHARTS, helm_chart("till", chart(), targetNamespace="shop"))
+    s.until("the chart is synced", lambda: s.must(
+        "GET", "/apis/skerry.io/v1/namespaces/kube-system/applications/helm-till")["status"]["phase"] == "Synced")
+
+
+def in_pod(pod, script):
+    return s.kubectl("-n", "shop", "exec", pod, "--", "sh", "-c", script).strip()
+
+
+def versions():
+    return [in_pod(f"canary-{i}", "echo $VERSION") for i in (0, 1)]
+
+
+def apply_canary(version):
+    s.kubectl("-n", "shop", "apply", "-f", "-", input=json.dumps(stateful_set(
+        "canary", version, replicas=2, updateStrategy={"rollingUpdate": {"partition": 1}},
+        persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"})))
+
+
+def records():
+    return s.must("GET", "/api/v1/namespaces/kube-system/secrets?labelSelector=skerry.io/restored-release")["items"]
+
+
+s = Server(node=True)
+s.namespace("shop")
+install()
+s.until("the Job completes", lambda: s.must("GET", "/apis/batch/v1/namespaces/shop/jobs/seed")["status"].get("succeeded"))
+s.until("the shop sells", lambda: in_pod("till-0", "echo sold >/v/orders; echo ok"))
+password = s.must("GET", CORE + "secrets/db")["data"]
+apply_canary("old")
+s.until("both replicas run", lambda: versions() == ["old", "old"])
+apply_canary("new")
+s.until("the partition holds back one", lambda: versions() == ["old", "new"])
+in_pod("canary-1", "echo kept >/v/file")
+backup("create", "shop", archive)
+s.close()
+
+s = Server(node=True, net=False)
+s.wait_node()
+backup("restore", archive)
+s.kubectl("delete", "namespace", "shop")
+s.until("the record of a restore goes with its namespace", lambda: records() == [])
+backup("restore", archive)
+check(len(records()) == 1, "the restore records the release")
+install()
+s.until("the pods run", lambda: versions() and in_pod("till-0", "echo ok"))
+check(s.must("GET", "/apis/batch/v1/namespaces/shop/jobs")["items"] == [] and in_pod("till-0", "cat /v/orders") == "sold", "the Job does not run again")
+check(s.must("GET", CORE + "secrets/db")["data"] == password, "the password is the restored one")
+check(versions() == ["old", "new"] and in_pod("canary-1", "cat /v/file") == "kept", "the partition still holds back one replica")
+check(s.must("GET", "/apis/apps/v1/namespaces/shop/statefulsets/canary")["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
+      "and the StatefulSet has its spec")
+done()
