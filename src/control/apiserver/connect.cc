@@ -249,6 +249,12 @@ Status Connect::forward(const http::Request& request, http::ResponseWriter& writ
   options.keep = std::move(open);
   if (asker.record) options.answered = [record = asker.record](int status) { record->started(status); };
   options.target = target;
+  // The warnings of admission.
+  if (const auto given = writer.headers().all("Warning"); !given.empty())
+    options.filter_head = [warnings = std::vector<std::string>(given.begin(), given.end())](http::ResponseHead& head) {
+      for (const std::string& warning : warnings) head.headers.add("Warning", warning);
+      return Status();
+    };
   // A log is read through an ordinary answer or a WebSocket; no other protocol has a meaning there.
   if (route.subresource == "log") options.upgrades = http::WebSocket::wanted(request);
   leave_out_credentials(request, options);
