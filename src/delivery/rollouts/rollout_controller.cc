@@ -314,10 +314,11 @@ Status RolloutController::relieve(const api::Object& deployment, const Observed&
   const std::string when = json::str(observed.spec, {"workloadRef", "scaleDown"}, "never");
   const bool healthy = json::str(plan.status, "phase") == "Healthy";
   // As in Argo Rollouts, the Deployment can be scaled up again after the first revision, to take the Rollout's place.
-  const bool has_succeeded = json::str(observed.status, "phase") == "Healthy" && observed.versions.back().revision > 1;
-  if (when == "never" || (when == "onsuccess" && (!healthy || has_succeeded))) return {};
-  const int64_t left = std::max<int64_t>(
-      0, json::integer(observed.spec, "replicas", 1) - json::integer(plan.status, "availableReplicas"));
+  const bool is_first_success = healthy && observed.versions.back().revision == 1;
+  if (when == "never" || (when == "onsuccess" && !is_first_success)) return {};
+  const int64_t replicas = json::integer(observed.spec, "replicas", 1);
+  if (replicas == 0) return {};
+  const int64_t left = std::max<int64_t>(0, replicas - json::integer(plan.status, "availableReplicas"));
   if (json::integer(deployment.json(), {"spec", "replicas"}) <= left) return {};
   Json patch;
   patch["spec"]["replicas"] = left;

@@ -54,7 +54,9 @@ for version, rate, phase, sizes, serves in (("bad", 0, "Degraded", None, "one"),
     s.until("and version %s serves" % serves, lambda: ask(active) == serves)
 generation = s.must("PATCH", APPS + "deployments/till", {"spec": {"replicas": 1}}, headers={"Content-Type": "application/merge-patch+json"})["metadata"]["generation"]
 s.until("the Rollout sees that the Deployment is scaled up", lambda: int(s.status("till")["workloadObservedGeneration"]) >= generation)
-check(s.must("GET", APPS + "deployments/till")["spec"]["replicas"] == 1, "and leaves it so")
+s.patch(ARGO + "rollouts/till", {"spec": {"replicas": 0}})
+s.until("it gives up its pods", lambda: s.status("till").get("phase") == "Healthy" and not s.status("till").get("replicas"))
+check(s.must("GET", APPS + "deployments/till")["spec"]["replicas"] == 1, "and leaves the Deployment its own")
 s.create("AnalysisRun", "job", metrics=[{"name": "m", "provider": {
     "job": {"spec": {"backoffLimit": 0, "template": {"spec": {"restartPolicy": "Never", "containers": [shell("false")]}}}}}}])
 s.until("a Job that fails is a run that fails", lambda: s.status("job", "analysisruns").get("phase") == "Failed")
