@@ -322,13 +322,17 @@ Status load_target_options(Options& options, const Target& target, const Args& a
 }
 
 // Removes nothing unless it is known what has to stay.
-Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, Removal& remove) {
+Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, Removal& remove,
+                   const Complaints& complaints) {
+  const std::string& data_dir = settings.layout.data_dir;
+  const std::vector<std::string> earlier = TRY(earlier_files(data_dir));
   if (const auto in_place = keep_last_datastore(settings.layout, evidence)) TRY(remove.retain(*in_place));
   for (const RetainedData& data : TRY(find_retained_data(settings))) TRY(remove.retain(data));
-  for (const std::string& path : TRY(earlier_files(settings.layout.data_dir)))
-    TRY(remove.retain({path, "it was there before Skerry first started"}));
-  remove.entries(settings.layout.data_dir, kDataEntries);
-  return {};
+  for (const std::string& path : earlier)
+    TRY(remove.retain({data_dir + "/" + path, "it was there before Skerry first started"}));
+  remove.entries(data_dir, kDataEntries);
+  // The next try needs the list.
+  return complaints.list().empty() || earlier.empty() ? Status() : record_earlier_files(data_dir, earlier);
 }
 
 int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses) {
@@ -363,7 +367,7 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (!is_clone && is_member(layout) && check_not_removed(layout))
       std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
-    if (has_own_data) complaints.add(remove_data(target.settings, evidence, remove));
+    if (has_own_data) complaints.add(remove_data(target.settings, evidence, remove, complaints));
     else if (os::exists(layout.data_dir))
       std::cout << "kept " << layout.data_dir << ": Skerry has not used it" << std::endl;
     // The next try has to recognize the directory.

@@ -13,7 +13,7 @@
 namespace skerry::app {
 namespace {
 
-constexpr char kEarlierFiles[] = "/agent/earlier-files";  // Each path ends with a zero byte.
+constexpr char kEarlierFiles[] = "/agent/earlier-files";  // Zero bytes separate its paths.
 // The installer creates these, or an uninstall has rules of its own for them.
 constexpr std::array kKnownEntries{"agent/images", "agent/estate", "agent/pod-manifests", "server/manifests",
                                    "server/static"};
@@ -29,13 +29,16 @@ bool is_empty_directory(const std::string& path) {
   return entries && std::ranges::all_of(*entries, [](const std::string& entry) { return entry == "lost+found"; });
 }
 
+bool has_started_in(const std::string& data_dir) {
+  std::error_code ignored;  // In /var and /run, "lock" is a directory or a link.
+  return std::filesystem::is_regular_file(data_dir + "/lock", ignored) || os::exists(data_dir + "/server/tls") ||
+         os::exists(data_dir + "/agent/node-password");
+}
+
 }  // namespace
 
 bool was_used_by_skerry(const std::string& data_dir) {
-  std::error_code ignored;  // In /var and /run, "lock" is a directory or a link.
-  return std::filesystem::is_regular_file(data_dir + "/lock", ignored) ||
-         std::ranges::any_of(std::array{"/images/lock", "/server/tls", "/agent/node-password"},
-                             [&](const char* own) { return os::exists(data_dir + own); });
+  return has_started_in(data_dir) || os::exists(data_dir + "/images/lock");
 }
 
 std::string foreign_data_in(const std::string& data_dir) {
@@ -55,24 +58,27 @@ Status check_no_foreign_data(const std::string& data_dir) {
                                         ", which Skerry cannot use and would damage. Choose another directory");
 }
 
-Status record_earlier_files(const std::string& data_dir) {
-  if (was_used_by_skerry(data_dir) || os::exists(data_dir + kEarlierFiles)) return {};
-  std::string paths;
+Result<std::vector<std::string>> earlier_files(const std::string& data_dir) {
+  const std::string top = data_dir + "/";
+  std::vector<std::string> paths;
+  if (os::exists(data_dir + kEarlierFiles) || has_started_in(data_dir)) {
+    for (const std::string text = TRY(os::read_if_present(data_dir + kEarlierFiles));
+         const auto path : split(text, '\0'))
+      if (!path.empty() && os::exists(top + std::string(path))) paths.emplace_back(path);
+    return paths;
+  }
   for (const std::string directory : {"server/", "agent/", "upgrade/"})
-    for (const std::string& name : TRY(os::list_if_present(data_dir + "/" + directory)))
-      if (!std::ranges::contains(kKnownEntries, directory + name) &&
-          !is_empty_directory(data_dir + "/" + directory + name))
-        paths += directory + name + '\0';
-  return os::write_file_atomic(data_dir + kEarlierFiles, paths, 0600);
+    for (const std::string& name : TRY(os::list_if_present(top + directory)))
+      if (const std::string path = directory + name;
+          !std::ranges::contains(kKnownEntries, path) && !is_empty_directory(top + path))
+        paths.push_back(path);
+  return paths;
 }
 
-Result<std::vector<std::string>> earlier_files(const std::string& data_dir) {
-  std::vector<std::string> paths;
-  for (const std::string text = TRY(os::read_if_present(data_dir + kEarlierFiles));
-       const auto relative : split(text, '\0'))
-    if (std::string path = data_dir + "/" + std::string(relative); !relative.empty() && os::exists(path))
-      paths.push_back(std::move(path));
-  return paths;
+Status record_earlier_files(const std::string& data_dir, const std::vector<std::string>& paths) {
+  if (os::exists(data_dir + kEarlierFiles) || (paths.empty() && has_started_in(data_dir))) return {};
+  TRY(os::make_dirs(data_dir + "/agent", 0700));
+  return os::write_file_atomic(data_dir + kEarlierFiles, join(paths, std::string(1, '\0')), 0600);
 }
 
 }  // namespace skerry::app

@@ -13,9 +13,10 @@ bool was_used_by_skerry(const std::string& data_dir);
 std::string foreign_data_in(const std::string& data_dir);
 Status check_no_foreign_data(const std::string& data_dir);
 
-// Before the first start, notes what is already there in the directories that an uninstall deletes.
-Status record_earlier_files(const std::string& data_dir);
-// The paths of those that still exist.
+// What was already there before the first start, in the directories that an uninstall deletes. The paths exist, and are
+// relative to the data directory.
 Result<std::vector<std::string>> earlier_files(const std::string& data_dir);
+// Stores them, unless a list is stored already.
+Status record_earlier_files(const std::string& data_dir, const std::vector<std::string>& paths);
 
 }  // namespace skerry::app

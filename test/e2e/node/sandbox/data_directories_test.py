@@ -146,10 +146,15 @@ earlier = [pathlib.Path(TOP, "used/data", file) for file in ("server/audit.yaml"
 for file in earlier:
     file.parent.mkdir(parents=True, exist_ok=True)
     file.touch()
+sh(SKERRY, "images", "list", "--data-dir", TOP + "/used/data", "--config", "/dev/null")
 used = Server(net=False, data=TOP + "/used")
 used.stop()
 used.start()
 used.stop()
+directories(busy := TOP + "/used/data/server/gitops/busy")
+sh("mount", "-t", "tmpfs", "busy", busy)
+check(sh(SKERRY, "uninstall", *flags, *used.own, check=False).returncode != 0, "a mount makes the first uninstall fail")
+sh("umount", busy)
 said = sh(SKERRY, "uninstall", *flags, *used.own).stdout
 left = [file for file in pathlib.Path(TOP, "used/data").rglob("*") if file.is_file()]
 check(sorted(left) == earlier, f"uninstall keeps what was there before the first start, and nothing else: {left} {said}")
