@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "kube/api/metrics.h"
+#include "kube/api/validate_names.h"
 #include "lib/base/duration.h"
 
 namespace skerry::api {
@@ -86,6 +87,13 @@ void hold_fields(Warnings& w, const Json& service) {
     w.explain(path, "only connections to a TCP port of a cluster IP are held");
 }
 
+void service_fields(Warnings& w, const Json& service) {
+  hold_fields(w, service);
+  if (json::str(service, {"spec", "type"}) == "ExternalName" && is_ipv4(json::str(service, {"spec", "externalName"})))
+    w.explain("spec.externalName",
+              "DNS treats it as a name, which does not resolve. For an address, use a Service with an EndpointSlice");
+}
+
 void network_policy_fields(Warnings& w, const Json& policy) {
   const auto types = json::strings(json::find(policy, {"spec", "policyTypes"}));
   for (const auto& [field, type] : {std::pair{"ingress", "Ingress"}, {"egress", "Egress"}})
@@ -120,7 +128,7 @@ FieldsOfKind fields_of_kind(const Resource& row) {
   } kKinds[] = {{"", "Pod", pod_fields},
                 {"", "ReplicationController", workload_fields},
                 {"batch", "CronJob", cron_job_fields},
-                {"", "Service", hold_fields},
+                {"", "Service", service_fields},
                 {"", "PersistentVolume", persistent_volume_fields},
                 {"networking.k8s.io", "NetworkPolicy", network_policy_fields},
                 {"storage.k8s.io", "CSIDriver", csi_driver_fields}};

@@ -31,6 +31,16 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
   }
 }
 
+TEST_CASE("warnings: an ExternalName that is an address does not resolve") {
+  const api::Catalog catalog;
+  const auto count = [&](const std::string& name) {
+    const Json service = *json::parse_yaml("{spec: {type: ExternalName, externalName: " + name + "}}");
+    return api::not_honoured(*catalog.find({"", "v1", "services"}), service).size();
+  };
+  CHECK(count("192.0.2.1") == 1);
+  CHECK(count("db.example") == 0);
+}
+
 TEST_CASE("warnings: a template's are found through its Deployment or CronJob") {
   api::Catalog catalog;
   auto deployments = catalog.find({"apps", "v1", "deployments"});
