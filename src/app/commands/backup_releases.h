@@ -7,7 +7,7 @@
 
 namespace skerry::app {
 
-// Tells each Application of the backup that does not exist yet that its Jobs have run and its Secrets have their
+// Tells each Application of the backup that has never been healthy that its Jobs have run and its Secrets have their
 // passwords. `contents` is the backup.json, and `ns` the namespace into which it is restored.
 Status prepare_restored_releases(backup::Cluster& cluster, const Json& contents, const std::string& ns,
                                  const backup::Tell& warn);

@@ -311,7 +311,8 @@ Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& 
   const RestoredRelease restored =
       TRY(RestoredRelease::read(shared_.context.client, api::make_key(self_.ns, self_.name)));
   if (restored.adopter != self_.uid || !restored.has_completed(job)) return false;
-  if (!restored.merged().jobs.contains(job.id.key()) && !record_.jobs.find(digest))
+  // Without the digest of its template, the Job may have changed since the backup.
+  if (restored.merged().jobs[job.id.key()].empty() && !record_.jobs.find(digest))
     tell(true, "JobSkipped", job.id.text() + " is not run, because it may have run before the backup");
   return count_as_completed();
 }

@@ -19,17 +19,6 @@ std::string restored_release_name(const std::string& application) {
   return "skerry-restored-" + tree::digest_of(application).substr(0, 32);
 }
 
-RestoredRelease restored_release_in(const Json& secret) {
-  RestoredRelease restored{annotation_in(secret, kRestoredReleaseMark), annotation_in(secret, kRestoredReleaseAdopter)};
-  for (const auto& item : json::object_or_empty(json::find(secret, "data")).items()) {
-    const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
-    (item.key() == kLeftoverKey ? restored.leftover : restored.by_namespace[item.key()]) =
-        SavedRelease::from_json(json::parse_json(text).value_or(Json()));
-  }
-  restored.restored_at = parse_rfc3339(annotation_in(secret, kRestoredAt)).value_or(WallTime());
-  return restored;
-}
-
 Json empty_secret_of(const std::string& application) {
   Json secret;
   secret["metadata"]["name"] = restored_release_name(application);
@@ -48,9 +37,20 @@ Status merge_restored_release(client::Client& client, Json secret) {
 
 }  // namespace
 
+RestoredRelease RestoredRelease::from_secret(const Json& secret) {
+  RestoredRelease restored{annotation_in(secret, kRestoredReleaseMark), annotation_in(secret, kRestoredReleaseAdopter)};
+  for (const auto& item : json::object_or_empty(json::find(secret, "data")).items()) {
+    const std::string text = base64_decode(json::str(secret, {"data", item.key()})).value_or("");
+    (item.key() == kLeftoverKey ? restored.leftover : restored.by_namespace[item.key()]) =
+        SavedRelease::from_json(json::parse_json(text).value_or(Json()));
+  }
+  restored.restored_at = parse_rfc3339(annotation_in(secret, kRestoredAt)).value_or(WallTime());
+  return restored;
+}
+
 Result<RestoredRelease> RestoredRelease::read(client::Client& client, const std::string& application) {
   const auto secret = client.get(api::kSecrets, kAdministratorsNamespace, restored_release_name(application));
-  if (secret) return restored_release_in((*secret)->json());
+  if (secret) return from_secret((*secret)->json());
   if (!secret.error().is(Reason::kNotFound)) return secret.error();
   return RestoredRelease{application};
 }
@@ -60,7 +60,7 @@ Result<std::vector<RestoredRelease>> RestoredRelease::list(client::Client& clien
   options.label_selector = kRestoredReleaseMark;
   const api::List secrets = TRY(client.list(api::kSecrets, kAdministratorsNamespace, std::move(options)));
   std::vector<RestoredRelease> all;
-  for (const api::ObjectPtr& secret : secrets.items) all.push_back(restored_release_in(secret->json()));
+  for (const api::ObjectPtr& secret : secrets.items) all.push_back(from_secret(secret->json()));
   return all;
 }
 

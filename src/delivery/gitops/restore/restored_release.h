@@ -22,12 +22,13 @@ struct RestoredRelease {
   std::string application{};  // "namespace/name"
   std::string adopter{};      // The UID of the Application that has continued the release, if one has.
   std::map<std::string, SavedRelease> by_namespace{};  // Empty if nothing was restored.
-  WallTime restored_at{};
+  WallTime restored_at{};                              // Only a schedule sets it.
   // Only a seed: the Application had left claims behind when the backup was made. write() does not store it.
   SavedRelease leftover{};
 
   static Result<RestoredRelease> read(client::Client& client, const std::string& application);
   static Result<std::vector<RestoredRelease>> list(client::Client& client);
+  static RestoredRelease from_secret(const Json& secret);
   Json to_secret() const;  // It is also a merge patch of the stored one.
   // Namespaces that are stored but not in `by_namespace` stay, because their restores run at the same time.
   Status write(client::Client& client) const;

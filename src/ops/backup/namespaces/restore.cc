@@ -255,15 +255,14 @@ class Restorer {
                              : ". It is Pending until the PersistentVolume " + printable(volume) + " is available"));
     }
     if (!made) return made.error();
+    if (is_pending(*made) && !earlier.is_null()) TRY(resume_update(own, earlier, json::find(object, "spec")));
     if (is_pending(*made)) ownerless_.emplace_back(&object, own);
     if (!uid_of(object).empty()) uids_[uid_of(object)] = uid_of(*made);
     return {};
   }
 
   // Once the controller has made the earlier template its current revision, the update can begin again.
-  Result<Json> patch_that_resumes_update(const Json& object, const std::string& path) {
-    const Json earlier = spec_before_partitioned_update(object, objects_);
-    if (earlier.is_null()) return Json::object();
+  Status resume_update(const std::string& path, const Json& earlier, const Json& spec) {
     const MonoTime end = cluster_.clock().mono() + options_.patience;
     for (; json::str(TRY(cluster_.ask("GET", path)), {"status", "currentRevision"}).empty();
          sleep_for(milliseconds(50))) {
@@ -271,11 +270,12 @@ class Restorer {
       if (cluster_.clock().mono() >= end)
         return Error(Reason::kTimeout, "it has no revision yet. Run the restore again");
     }
-    return json::object_of("spec", json::make_merge_patch(earlier, json::find(object, "spec")));
+    (void)TRY(cluster_.ask("PATCH", path, json::object_of("spec", json::make_merge_patch(earlier, spec))));
+    return {};
   }
 
   Status give_owners(const Json& object, const std::string& path) {
-    Json patch = TRY(patch_that_resumes_update(object, path));
+    Json patch = Json::object();
     // A restore that has failed to create an owner is run again, and then finds the object by the annotation.
     if (options_.skips_refused_objects || !awaits_owner(object))
       patch["metadata"]["annotations"][kRestorePending] = nullptr;

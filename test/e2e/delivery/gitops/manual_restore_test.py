@@ -7,6 +7,7 @@ from applying import chart_archive, helm_chart
 from lib import SKERRY, Server, check, done, sh, temp_dir
 
 CORE, CHARTS = "/api/v1/namespaces/shop/", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
+APPLICATION = "/apis/skerry.io/v1/namespaces/kube-system/applications/helm-till"
 MOUNT = [{"name": "v", "mountPath": "/v"}]
 archive = temp_dir() + "/shop.tar.gz"
 
@@ -34,8 +35,7 @@ def backup(*args):
 def install():
     s.until("HelmCharts are served", lambda: s.admin("GET", CHARTS)[0] == 200)
     s.must("POST", CHARTS, helm_chart("till", chart(), targetNamespace="shop"))
-    s.until("the chart is synced", lambda: s.must(
-        "GET", "/apis/skerry.io/v1/namespaces/kube-system/applications/helm-till")["status"]["phase"] == "Synced")
+    s.until("the chart is synced", lambda: s.admin("GET", APPLICATION)[0] == 200 and s.must("GET", APPLICATION).get("status", {}).get("phase") == "Synced")
 
 
 def in_pod(pod, script):
@@ -80,6 +80,7 @@ check(len(records()) == 1, "the restore records the release")
 install()
 s.until("the pods run", lambda: versions() and in_pod("till-0", "echo ok"))
 check(s.must("GET", "/apis/batch/v1/namespaces/shop/jobs")["items"] == [] and in_pod("till-0", "cat /v/orders") == "sold", "the Job does not run again")
+s.until("which is reported", lambda: s.must("GET", "/api/v1/events?fieldSelector=reason=JobSkipped")["items"])
 check(s.must("GET", CORE + "secrets/db")["data"] == password, "the password is the restored one")
 check(versions() == ["old", "new"] and in_pod("canary-1", "cat /v/file") == "kept", "the partition still holds back one replica")
 check(s.must("GET", "/apis/apps/v1/namespaces/shop/statefulsets/canary")["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
