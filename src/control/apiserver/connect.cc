@@ -10,6 +10,7 @@
 #include "control/registry/messages.h"
 #include "kube/api/pod.h"
 #include "lib/base/strings.h"
+#include "lib/http/parser.h"
 #include "lib/http/websocket.h"
 
 namespace skerry::apiserver {

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """After `skerry backup restore`, a chart keeps its password and its completed Job, and a StatefulSet its partition."""
-import json
-
 import pods
 from applying import chart_archive, helm_chart
 from lib import SKERRY, Server, check, done, sh, temp_dir
 
 CORE, CHARTS = "/api/v1/namespaces/shop/", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts"
 APPLICATION = "/apis/skerry.io/v1/namespaces/kube-system/applications/helm-till"
+CANARY = "/apis/apps/v1/namespaces/shop/statefulsets/canary"
 MOUNT = [{"name": "v", "mountPath": "/v"}]
 archive = temp_dir() + "/shop.tar.gz"
 
@@ -47,9 +46,9 @@ def versions():
 
 
 def apply_canary(version):
-    s.kubectl("-n", "shop", "apply", "-f", "-", input=json.dumps(stateful_set(
+    s.must("PATCH", CANARY + "?fieldManager=test", stateful_set(
         "canary", version, replicas=2, updateStrategy={"rollingUpdate": {"partition": 1}},
-        persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"})))
+        persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"}), headers={"Content-Type": "application/apply-patch+yaml"})
 
 
 def records():
@@ -83,6 +82,6 @@ check(s.must("GET", "/apis/batch/v1/namespaces/shop/jobs")["items"] == [] and in
 s.until("which is reported", lambda: s.must("GET", "/api/v1/events?fieldSelector=reason=JobSkipped")["items"])
 check(s.must("GET", CORE + "secrets/db")["data"] == password, "the password is the restored one")
 check(versions() == ["old", "new"] and in_pod("canary-1", "cat /v/file") == "kept", "the partition still holds back one replica")
-check(s.must("GET", "/apis/apps/v1/namespaces/shop/statefulsets/canary")["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
+check(s.must("GET", CANARY)["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
       "and the StatefulSet has its spec")
 done()
