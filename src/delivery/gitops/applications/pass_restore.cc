@@ -282,7 +282,13 @@ Status ApplicationPass::adopt_restored_release(RestoredRelease& restored) {
   client::Client& client = shared_.context.client;
   TRY(restores_edits() ? restart_users_of_secrets(client, restored)
                        : restart_with_restored_secrets(client, account_, restored, *current_));
-  if (!restored.merged().was_removed) TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
+  if (const SavedRelease saved = restored.merged(); !saved.was_removed) {
+    TRY(note_lost_claims(client, namespaces_with_claims(*current_)));
+    // Without the digest of its template, a Job may have changed since the backup.
+    for (const Release::Item& item : current_->items)
+      if (const auto job = saved.jobs.find(item.id.key()); job != saved.jobs.end() && job->second.empty())
+        tell(true, "JobSkipped", item.id.text() + " is not run, because it may have run before the backup");
+  }
   continue_record(client, record_, restored, *current_);
   TRY(save());
   TRY(mark_as_adopted(client, restored, *current_, self_.uid));
@@ -311,8 +317,7 @@ Result<bool> ApplicationPass::has_completed_before_restore(const Release::Item& 
   const RestoredRelease restored =
       TRY(RestoredRelease::read(shared_.context.client, api::make_key(self_.ns, self_.name)));
   if (restored.adopter != self_.uid || !restored.has_completed(job)) return false;
-  // Without the digest of its template, the Job may have changed since the backup.
-  if (restored.merged().jobs[job.id.key()].empty() && !record_.jobs.find(digest))
+  if (!restored.merged().jobs.contains(job.id.key()) && !record_.jobs.find(digest))
     tell(true, "JobSkipped", job.id.text() + " is not run, because it may have run before the backup");
   return count_as_completed();
 }
