@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/flux/kinds.h"
 #include "delivery/gitops/restore/restored_release.h"
 #include "lib/base/strings.h"
 #include "ops/backup/namespaces/objects.h"
@@ -19,18 +20,37 @@ void add_recorded_jobs(gitops::SavedRelease& saved, const Json& recorded, const 
   saved.lists_all_jobs = known.lists_all_jobs;
 }
 
+std::string application_of_helm_release(const Json& release) {
+  return api::make_key(gitops::flux::generated_namespace(release),
+                       gitops::flux::generated_name(gitops::ObjectId::of(release)));
+}
+
+// The key of the Application that manages a copy in `ns` of the objects of `key`. Empty if none does.
+std::string application_of_copy(const std::string& key, const Json& contents, const std::string& ns) {
+  for (const Json& object : json::list_of(contents, "objects")) {
+    if (!gitops::flux::is_flux_object(gitops::ObjectId::of(object), "HelmRelease") ||
+        application_of_helm_release(object) != key)
+      continue;
+    Json copy = object;
+    copy["metadata"]["namespace"] = ns;
+    return json::str(copy, {"spec", "targetNamespace"}).empty() ? application_of_helm_release(copy) : "";
+  }
+  const auto [owner_ns, name] = api::split_key(key);
+  return owner_ns == backup::name_of(json::find(contents, "namespace")) ? api::make_key(ns, name) : "";
+}
+
 // A backup may be somebody else's, so it gives no Application a seed, a workload, or a Job in another namespace.
 std::map<std::string, gitops::SavedRelease> confined_releases(const Json& contents, const std::string& ns) {
   const std::string from = backup::name_of(json::find(contents, "namespace"));
   Json confined;
   for (const Json& object : json::list_of(contents, "objects")) {
-    const auto [owner_ns, name] = api::split_key(gitops::annotation_in(object, gitops::kApplicationMark));
-    // The Applications of other namespaces do not manage a copy.
-    if (!is_dns_label(owner_ns) || !is_dns_subdomain(name) || (ns != from && owner_ns != from)) continue;
-    if (!gitops::has_backed_up_state(gitops::ObjectId::of(object))) continue;
+    std::string key = gitops::annotation_in(object, gitops::kApplicationMark);
+    if (key.empty() || !gitops::has_backed_up_state(gitops::ObjectId::of(object))) continue;
+    if (ns != from) key = application_of_copy(key, contents, ns);
+    if (const auto [owner_ns, name] = api::split_key(key); !is_dns_label(owner_ns) || !is_dns_subdomain(name)) continue;
     Json& marked = confined["objects"].emplace_back(object);
     marked["metadata"]["namespace"] = ns;
-    if (owner_ns == from) marked["metadata"]["annotations"][gitops::kApplicationMark] = api::make_key(ns, name);
+    marked["metadata"]["annotations"][gitops::kApplicationMark] = key;
   }
   auto releases = gitops::releases_in_backup(confined);
   for (auto& [key, saved] : releases) {

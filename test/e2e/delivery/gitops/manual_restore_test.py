@@ -69,7 +69,7 @@ in_pod("canary-1", "echo kept >/v/file")
 backup("create", "shop", archive)
 s.close()
 
-s = Server(node=True, net=False)
+s = Server("--gitops-kinds", "flux", node=True, net=False)
 s.wait_node()
 backup("restore", archive)
 s.kubectl("delete", "namespace", "shop")
@@ -84,4 +84,16 @@ check(s.must("GET", CORE + "secrets/db")["data"] == password, "the password is t
 check(versions() == ["old", "new"] and in_pod("canary-1", "cat /v/file") == "kept", "the partition still holds back one replica")
 check(s.must("GET", CANARY)["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
       "and the StatefulSet has its spec")
+
+RELEASES = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/office/helmreleases"
+s.namespace("office")
+s.until("HelmReleases are served", lambda: s.admin("GET", RELEASES)[0] == 200)
+s.must("POST", RELEASES, {"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": {"name": "mail"}, "spec": {
+    "interval": "1m", "suspend": True, "chart": {"spec": {"chart": "mail", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}}}})
+s.must("POST", "/api/v1/namespaces/office/secrets", {"metadata": {"name": "mail", "annotations": {"skerry.io/application": "kube-system/hr.office.mail"}}})
+archive = temp_dir() + "/office.tar.gz"
+backup("create", "office", archive)
+backup("restore", archive, "-n", "copy")
+recorded = {one["metadata"]["annotations"]["skerry.io/restored-release"] for one in records()}
+check(recorded == {"kube-system/helm-till", "kube-system/hr.copy.mail"}, f"a copy of a HelmRelease continues the release: {recorded}")
 done()
