@@ -5,6 +5,7 @@
 
 #include "control/registry/registry_impl.h"
 #include "control/registry/stored_form.h"
+#include "kube/api/custom_kind.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 
