@@ -225,6 +225,23 @@ TEST_CASE("custom kinds: served like built-in ones, and gone with their definiti
     CHECK(h.eventually([&] { return h.condition("bottles.example.com", "Established").starts_with("True"); }));
 }
 
+TEST_CASE("custom kinds: a field that a CRD gains is stored by the very next request") {
+  Harbour h;
+  const std::string name = "boats.example.com";
+  h.define(definition_of("boats", "Boat"));
+  REQUIRE(h.eventually([&] { return h.condition(name, "Established").starts_with("True"); }));
+  // As on a busy machine, no controller gets to run in between.
+  h.manager->stop();
+  h.server->executor().stop();
+  Json patch = definition_of("boats", "Boat");
+  patch["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["flag"]["type"] =
+      "string";
+  REQUIRE(h.client->patch(api::kCustomResourceDefinitions, "", name, api::PatchType::kMerge, patch));
+  const auto made = h.client->create(kBoats, "default", boat("a", {{"length", 3}, {"flag", "blue"}}));
+  REQUIRE(made);
+  CHECK(json::str((*made)->json(), {"spec", "flag"}) == "blue");
+}
+
 TEST_CASE("custom kinds: nothing keeps a deleted definition, or what its objects have owned") {
   Harbour h;
   const std::string name = "boats.example.com";

@@ -30,7 +30,9 @@ void Pipeline::Passage::note(const admission::Attempt& attempt) const {
 
 Status Pipeline::catch_up(const api::Gvr* gvr) const {
   TRY(p_.registry.catch_up());
-  if (p_.settle_kinds && (gvr == nullptr || !p_.catalog.find(*gvr))) p_.settle_kinds();
+  // With the former schema of a CRD that has just changed, its new fields would be pruned.
+  const api::ResourcePtr row = gvr != nullptr ? p_.catalog.find(*gvr) : nullptr;
+  if (p_.settle_kinds && (!row || row->custom)) p_.settle_kinds();
   return {};
 }
 
