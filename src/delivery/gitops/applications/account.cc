@@ -14,6 +14,7 @@
 #include "delivery/route_split/split.h"
 #include "kube/api/application.h"
 #include "kube/api/built_in_crd.h"
+#include "kube/api/custom_kind.h"
 #include "kube/api/pod.h"
 #include "kube/api/scaled_object.h"
 #include "kube/api/selector.h"
@@ -396,7 +397,10 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   }
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
-  const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);
+  // A CRD may gain a field that was dropped as unknown.
+  const api::ResourcePtr row = row_of(item.id);
+  const std::string schema = row && row->custom ? "/" + std::to_string(row->custom->since) : "";
+  const std::string state = tree::digest_of(item.text + json::dump(rules) + version + schema).substr(0, 15);
   if (agreed_before_.contains(state) || agreeing_.contains(state)) {
     agreeing_.insert(state);
     return out;

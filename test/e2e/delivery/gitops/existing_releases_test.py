@@ -72,6 +72,7 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
             **chart("pooled", resource("example.com/v1", "Farm", "own", spec={"north": {}}), crds=documents(farms(LARGE))),
+            **chart("early", resource("example.com/v1", "Lamp", "own", spec={"name": "a", "size": "large"}), crds=documents(crd("lamps", SMALL))),
             **chart("hooked", hook_crd(SMALL)), "undone/a.yaml": documents(crd("carts", SMALL)),
             "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
@@ -134,6 +135,11 @@ free["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["
 s.must("POST", CRDS, free)
 add_object("racks", height="2")
 s.becomes("a free-form value is kept too", "SharedObject", s.push({"older/crds/c.yaml": documents(crd("racks", LARGE))}), "older")
+LAMP = "/apis/example.com/v1/namespaces/default/lamps/own"
+install("early")
+check(s.get(LAMP)["spec"] == {"name": "a"}, "a field that the CRD lacks is ignored, as in Helm")
+s.becomes("the CRD gains it", "Synced", s.push({"early/crds/b.yaml": documents(crd("lamps", LARGE))}), "early")
+check(s.get(LAMP)["spec"] == {"name": "a", "size": "large"}, "and the unchanged manifest is applied again")
 install("pooled")
 s.patch("/apis/example.com/v1/namespaces/default/farms/own", {"spec": {"north": {"size": "large"}}})
 s.becomes("so is a user's value in a map entry of the chart's object", "DryRunFailed", s.push({"pooled/crds/b.yaml": documents(farms(OTHER))}), "pooled")
