@@ -1,6 +1,7 @@
 #include "delivery/gitops/applications/names.h"
 
 #include "kube/api/catalog.h"
+#include "kube/api/object.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
 
@@ -36,6 +37,15 @@ bool ObjectId::is_foundation() const { return is("", "Namespace") || is_crd(); }
 std::string ObjectId::key() const { return std::string(api::split_api_version(api_version).first) + " " + text(); }
 
 std::string ObjectId::text() const { return kind + " " + api::make_key(ns, name); }
+
+bool is_application_key(const std::string& key) {
+  const auto [ns, name] = api::split_key(key);
+  return is_dns_label(ns) && is_dns_subdomain(name);
+}
+
+bool has_been_healthy(const Json& application) {
+  return !json::str(application, {"status", "progress", "healthy"}).empty();
+}
 
 bool is_being_deleted(const Json& object) { return !json::find(object, {"metadata", "deletionTimestamp"}).is_null(); }
 

@@ -38,6 +38,8 @@ struct ObjectId {
   std::string text() const;  // "Deployment shop/till"
 };
 
+bool is_application_key(const std::string& key);  // whether it is a valid value of kApplicationMark
+bool has_been_healthy(const Json& application);
 bool is_being_deleted(const Json& object);
 bool has_observed_spec(const Json& object);  // by status.observedGeneration
 std::chrono::nanoseconds timeout_of(const Json& application_spec);

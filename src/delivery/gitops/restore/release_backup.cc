@@ -13,18 +13,12 @@
 #include "delivery/gitops/restore/restored_secrets.h"
 #include "delivery/gitops/restore/site_maps.h"
 #include "kube/health/storage.h"
-#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
 
 // In the entry kWholeSite: the seeds of the Applications that have left the namespace, while their claims stay.
 constexpr char kLeftovers[] = "leftovers";
-
-bool is_application_key(const std::string& key) {
-  const auto [ns, name] = api::split_key(key);
-  return is_dns_label(ns) && is_dns_subdomain(name);
-}
 
 // A chart may render an install hook only with .Release.IsInstall, so that an upgraded release cannot create it again.
 bool may_be_missing_from_upgrades(const Json& object, const Json& contents) {
@@ -43,10 +37,6 @@ SavedRelease seed_of(const std::string& key, const RestoredRelease& restored, co
 }
 
 bool is_state_in(const ObjectId& id, const std::string& ns) { return id.ns == ns && has_backed_up_state(id); }
-
-bool has_been_healthy(const Json& application) {
-  return !json::str(application, {"status", "progress", "healthy"}).empty();
-}
 
 // Whether a first installation has got past its pre-install hooks, and so may have data.
 bool has_created_state(const Json& application) {
@@ -167,9 +157,8 @@ Status restore_release(client::AddOnContext& context, const std::string& ns, con
   TRY(restored.write(context.client));
   if (application.is_null()) return {};
   const ObjectId id = ObjectId::of(application);
-  Json patch;
-  patch["metadata"]["annotations"][kRestoredAt] = format_rfc3339(context.clock.now(), 6);
-  TRY(context.client.patch(applications_gvr(), id.ns, id.name, api::PatchType::kMerge, std::move(patch)));
+  TRY(context.client.patch(applications_gvr(), id.ns, id.name, api::PatchType::kMerge,
+                           restored_at_patch(context.clock.now())));
   return {};
 }
 

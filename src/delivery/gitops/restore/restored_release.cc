@@ -124,6 +124,12 @@ std::string RestoredRelease::digest() const {
   return tree::digest_of(text);
 }
 
+Json restored_at_patch(WallTime now) {
+  Json patch;
+  patch["metadata"]["annotations"][kRestoredAt] = format_rfc3339(now, 6);
+  return patch;
+}
+
 bool may_have_restored_volumes(client::Client& client, const RestoredRelease& restored) {
   const auto is_restored = [](const api::ObjectPtr& claim) {
     return !annotation_in(claim->json(), api::volume_data::kRestoredFrom).empty();

@@ -17,6 +17,7 @@ namespace skerry::gitops {
 
 // An annotation of the Secret, and of the Application, where its change causes a pass.
 inline constexpr char kRestoredAt[] = "skerry.io/restored-at";
+Json restored_at_patch(WallTime now);  // for the Application
 
 struct RestoredRelease {
   std::string application{};  // "namespace/name"
