@@ -197,6 +197,7 @@ class ApplicationPass {
   Status compare_with_restored_values();
   Result<bool> spares_hook(const Release::Item& item, const Json& live, bool dry_run);
   Result<Json> apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
+  Result<Json> write_lasting_hook(const Release::Item& item, const Json& live, bool dry_run);
   bool may_replace_hook(const Release::Item& item, const Json& live, bool is_rerun) const;
   Result<Health> update_lasting_hook(const Release::Item& item);
   void observe_lasting_hook(const Release::Item& item);

@@ -33,9 +33,13 @@ Result<bool> ApplicationPass::spares_hook(const Release::Item& item, const Json&
   return true;
 }
 
-// Values that were edited in the cluster stay, such as a rotated password.
 Result<Json> ApplicationPass::apply_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
   if (TRY(spares_hook(item, live, dry_run))) return live;
+  return write_lasting_hook(item, live, dry_run);
+}
+
+// Values that were edited in the cluster stay, such as a rotated password.
+Result<Json> ApplicationPass::write_lasting_hook(const Release::Item& item, const Json& live, bool dry_run) {
   Json object = item.object();
   if (!live.is_null() && !dry_run) TRY(keep_restored_values(object));
   Json before;
@@ -116,7 +120,7 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
   if (annotation_in(live, kHookRun) == mark || memory_.valid_hooks[item.id.key()] == state) return Health();
   if (live.is_null()) {
     if (!repairs) return Health{Health::kMissing, "it does not exist"};
-    TRY(apply_lasting_hook(item, live, /*dry_run=*/false));
+    TRY(write_lasting_hook(item, live, /*dry_run=*/false));
     tell(false, "DriftRepaired", item.id.text() + " is being recreated");
     return Health();
   }
@@ -129,7 +133,7 @@ Result<Health> ApplicationPass::hold_lasting_hook(const Release::Item& item) {
     note_difference(drift_, item.id, "Changed");
     return Health();
   }
-  const Result<Json> tried = apply_lasting_hook(item, live, /*dry_run=*/!writes);
+  const Result<Json> tried = write_lasting_hook(item, live, /*dry_run=*/!writes);
   if (!tried && !tried.error().is(Reason::kInvalid)) return tried.error();
   if (!tried) return Health{Health::kDegraded, "it cannot be updated; revert the change: " + tried.error().message};
   Json marked = live;
