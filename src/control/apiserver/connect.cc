@@ -76,8 +76,8 @@ Status Connect::authorize(const Route& route, const Asker& asker) const {
 }
 
 // A log is read, nothing else is done there.
-Result<Json> Connect::admit(const Route& route, const http::Query& query, const Asker& asker,
-                            http::ResponseWriter& writer) const {
+Result<Json> Connect::admit(Call& call, const Json& pod) const {
+  const Route& route = call.route;
   if (route.subresource == "log") return Json();
   api::Request asked;
   asked.verb = route.wants_watch ? api::Verb::kGet : route.verb;
@@ -85,16 +85,17 @@ Result<Json> Connect::admit(const Route& route, const http::Query& query, const 
   asked.ns = route.ns;
   asked.name = route.name;
   asked.subresource = route.subresource;
-  asked.user = asker.user;
+  asked.user = call.asker.user;
   const api::ResourcePtr row = TRY(pipeline_.row_of(asked));
-  Json options = connect_options(route, *row->subresource(route.subresource), query);
+  Json options = connect_options(route, *row->subresource(route.subresource), call.request.query());
   // Admission has to see the container that an annotation of the pod selects.
-  if ((route.subresource == "exec" || route.subresource == "attach") && !options.contains("container"))
-    if (const api::ObjectPtr pod = pipeline_.registry().find(api::kPods, route.ns, route.name))
-      options["container"] = TRY(choose_container(pod->json(), ""));
+  if ((route.subresource == "exec" || route.subresource == "attach") && !options.contains("container") &&
+      !pod.is_null())
+    options["container"] = TRY(choose_container(pod, ""));
   Warnings warnings;
-  Result<Json> admitted = pipeline_.admit_connection(asked, std::move(options), warnings, asker.record.get());
-  for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
+  Result<Json> admitted = pipeline_.admit_connection(asked, std::move(options), warnings, call.asker.record.get());
+  for (const std::string& text : warnings.texts())
+    call.writer.headers().add("Warning", call.warnings.emplace_back(warning_header(text)));
   return admitted;
 }
 
@@ -107,8 +108,9 @@ Status Connect::serve(const http::Request& request, http::ResponseWriter& writer
   } else if (route.subresource == "log" && request.method != "GET" && request.method != "HEAD") {
     return registry::wrong_method();
   }
-  const Json options = TRY(admit(route, request.query(), asker, writer));
-  if (route.subresource != "proxy") return to_kubelet(request, writer, route, options, asker);
+  Call call{request, writer, route, asker};
+  if (route.subresource != "proxy") return to_kubelet(call);
+  TRY(admit(call, Json()));
   // Relative links of what is behind need the slash.
   if (route.rest.empty() && (request.method == "GET" || request.method == "HEAD") && !request.is_upgrade()) {
     writer.headers().set("Location",
@@ -117,9 +119,9 @@ Status Connect::serve(const http::Request& request, http::ResponseWriter& writer
     if (asker.record) asker.record->answered(301);
     return {};
   }
-  if (route.gvr.resource == "nodes") return to_node(request, writer, route, asker);
-  if (route.gvr.resource == "pods") return to_pod(request, writer, route, asker);
-  return to_service(request, writer, route, asker);
+  if (route.gvr.resource == "nodes") return to_node(call);
+  if (route.gvr.resource == "pods") return to_pod(call);
+  return to_service(call);
 }
 
 Result<http::Upstream> Connect::kubelet_of(const std::string& node, std::string& doubt) const {
@@ -135,11 +137,12 @@ Result<http::Upstream> Connect::kubelet_of(const std::string& node, std::string&
   return upstream;
 }
 
-Status Connect::to_kubelet(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                           const Json& options, const Asker& asker) {
+Status Connect::to_kubelet(Call& call) {
+  const auto& [request, writer, route, asker, warnings] = call;
   const api::ObjectPtr object = pipeline_.registry().find(api::kPods, route.ns, route.name);
+  const Json pod = object ? object->json() : Json();
+  const Json options = TRY(admit(call, pod));
   if (!object) return object_not_found("pods", route.name);
-  const Json pod = object->json();
   const std::string node = json::str(pod, {"spec", "nodeName"});
   if (node.empty() && route.subresource != "log")
     return Error(Reason::kBadRequest, "pod " + route.name + " does not have a host assigned");
@@ -151,7 +154,7 @@ Status Connect::to_kubelet(const http::Request& request, http::ResponseWriter& w
   }
   std::string doubt;
   const http::Upstream upstream = TRY(kubelet_of(node, doubt));
-  return forward(request, writer, route, asker, upstream, path, "", TRY(session_at(node, asker.party)), doubt);
+  return forward(call, upstream, path, "", TRY(session_at(node, asker.party)), doubt);
 }
 
 Result<FairShares::Share> Connect::session_at(const std::string& node, const http::Party& party) {
@@ -160,8 +163,8 @@ Result<FairShares::Share> Connect::session_at(const std::string& node, const htt
   return share ? Result<FairShares::Share>(std::move(*share)) : http::too_many_requests();
 }
 
-Status Connect::to_node(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                        const Asker& asker) {
+Status Connect::to_node(const Call& call) {
+  const auto& [request, writer, route, asker, warnings] = call;
   Target target = split_target(route.name);
   std::string doubt;
   http::Upstream upstream = TRY(kubelet_of(target.name, doubt));
@@ -172,14 +175,13 @@ Status Connect::to_node(const http::Request& request, http::ResponseWriter& writ
     upstream.port = static_cast<uint16_t>(*port);
   }
   std::string path = route.rest.empty() ? "/" : route.rest;
-  return forward(request, writer, route, asker, upstream,
-                 path + (request.raw_query.empty() ? "" : "?" + request.raw_query),
+  return forward(call, upstream, path + (request.raw_query.empty() ? "" : "?" + request.raw_query),
                  request.raw_path.substr(0, request.raw_path.size() - route.rest.size()),
                  TRY(session_at(target.name, asker.party)), doubt);
 }
 
-Status Connect::to_pod(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                       const Asker& asker) {
+Status Connect::to_pod(const Call& call) {
+  const auto& [request, writer, route, asker, warnings] = call;
   Target target = split_target(route.name);
   auto object = pipeline_.registry().find(api::kPods, route.ns, target.name);
   if (!object) return object_not_found("pods", target.name);
@@ -211,13 +213,13 @@ Status Connect::to_pod(const http::Request& request, http::ResponseWriter& write
     upstream.tls.emplace();
     upstream.tls->insecure = true;  // pods have no certificate that could be checked, as in Kubernetes
   }
-  return forward(request, writer, route, asker, upstream,
+  return forward(call, upstream,
                  (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
                  request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
 }
 
-Status Connect::to_service(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                           const Asker& asker) {
+Status Connect::to_service(const Call& call) {
+  const auto& [request, writer, route, asker, warnings] = call;
   Target target = split_target(route.name);
   const Endpoint endpoint = TRY(endpoints_.choose(route.ns, target.name, target.port));
   http::Upstream upstream;
@@ -228,14 +230,14 @@ Status Connect::to_service(const http::Request& request, http::ResponseWriter& w
     upstream.tls.emplace();
     upstream.tls->insecure = true;
   }
-  return forward(request, writer, route, asker, upstream,
+  return forward(call, upstream,
                  (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
                  request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
 }
 
-Status Connect::forward(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                        const Asker& asker, const http::Upstream& upstream, const std::string& target,
+Status Connect::forward(const Call& call, const http::Upstream& upstream, const std::string& target,
                         const std::string& prefix, std::optional<FairShares::Share> session, const std::string& doubt) {
+  const auto& [request, writer, route, asker, warnings] = call;
   struct Open {
     Open(std::atomic<int>& counter, std::optional<FairShares::Share> s, std::shared_ptr<const void> a)
         : counted(counter), session(std::move(s)), answering(std::move(a)) {}
@@ -250,9 +252,8 @@ Status Connect::forward(const http::Request& request, http::ResponseWriter& writ
   options.keep = std::move(open);
   if (asker.record) options.answered = [record = asker.record](int status) { record->started(status); };
   options.target = target;
-  // The warnings of admission.
-  if (const auto given = writer.headers().all("Warning"); !given.empty())
-    options.filter_head = [warnings = std::vector<std::string>(given.begin(), given.end())](http::ResponseHead& head) {
+  if (!warnings.empty())
+    options.filter_head = [warnings](http::ResponseHead& head) {
       for (const std::string& warning : warnings) head.headers.add("Warning", warning);
       return Status();
     };

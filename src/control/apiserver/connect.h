@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "control/apiserver/asker.h"
 #include "control/apiserver/metrics.h"
@@ -38,19 +39,24 @@ class Connect {
   Status serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
 
  private:
-  // Returns the options of the stream (connect_options.h).
-  Result<Json> admit(const Route& route, const http::Query& query, const Asker& asker,
-                     http::ResponseWriter& writer) const;
-  Status to_kubelet(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Json& options,
-                    const Asker& asker);
-  Status to_node(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
-  Status to_pod(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
-  Status to_service(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
+  struct Call {
+    const http::Request& request;
+    http::ResponseWriter& writer;
+    const Route& route;
+    const Asker& asker;
+    std::vector<std::string> warnings{};  // of admission, as header values
+  };
+
+  // Returns the options of the stream (connect_options.h). `pod` is null unless it is a stream of a pod that exists.
+  Result<Json> admit(Call& call, const Json& pod) const;
+  Status to_kubelet(Call& call);
+  Status to_node(const Call& call);
+  Status to_pod(const Call& call);
+  Status to_service(const Call& call);
   // `doubt`: what to add where it cannot be reached.
   Result<http::Upstream> kubelet_of(const std::string& node, std::string& doubt) const;
   Result<FairShares::Share> session_at(const std::string& node, const http::Party& party);
-  Status forward(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker,
-                 const http::Upstream& upstream, const std::string& target, const std::string& prefix,
+  Status forward(const Call& call, const http::Upstream& upstream, const std::string& target, const std::string& prefix,
                  std::optional<FairShares::Share> session = {}, const std::string& doubt = "");
 
   Pipeline& pipeline_;
