@@ -1,8 +1,8 @@
 #include <algorithm>
-#include <array>
 
 #include "control/admission/plugins.h"
 #include "kube/auth/pod_references.h"
+#include "lib/base/strings.h"
 
 namespace skerry::admission {
 namespace {
@@ -56,9 +56,10 @@ std::string unlisted_secret_of_pod(const Json& spec, const Json& account) {
 }
 
 bool enforces_mountable_secrets(const api::Object& account) {
-  const std::string value =
-      json::str(account.json(), {"metadata", "annotations", "kubernetes.io/enforce-mountable-secrets"});
-  return std::ranges::contains(std::array{"1", "t", "T", "true", "True", "TRUE"}, value);
+  static constexpr char kAnnotation[] = "kubernetes.io/enforce-mountable-secrets";
+  // Few accounts have it, so the others are not parsed.
+  if (!account.bytes()->contains(kAnnotation)) return false;
+  return parse_bool(json::str(account.json(), {"metadata", "annotations", kAnnotation})).value_or(false);
 }
 
 class ServiceAccount final : public Plugin {

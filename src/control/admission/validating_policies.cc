@@ -33,8 +33,7 @@ std::vector<Denial> denials_of(const Policy& policy, Subject& subject, const Rou
   std::vector<size_t> unmet;
   for (size_t i = 0; i < policy.validations.size(); ++i) {
     const auto value = round.run(policy.validations[i].expression);
-    if (round.exhausted() && policy.ignores_failures) return {};
-    if (round.exhausted()) return {{value.error().message, "Invalid"}};
+    if (round.exhausted() && !policy.ignores_failures) return {{value.error().message, "Invalid"}};
     if (!value) out.push_back({value.error().message, "Invalid", i});
     else if (!value->is_true()) unmet.push_back(i);
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "kube/api/validate_names.h"
-#include "lib/base/strings.h"
 
 namespace skerry::auth {
 
