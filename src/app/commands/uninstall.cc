@@ -332,7 +332,7 @@ Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, 
     TRY(remove.retain({data_dir + "/" + path, "it was there before Skerry first started"}));
   remove.entries(data_dir, kDataEntries);
   // The next try needs the list.
-  return complaints.list().empty() || earlier.empty() ? Status() : record_earlier_files(data_dir, earlier);
+  return complaints.list().empty() || earlier.empty() ? Status() : store_earlier_files(data_dir, earlier);
 }
 
 int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses) {

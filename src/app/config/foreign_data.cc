@@ -35,6 +35,10 @@ bool has_started_in(const std::string& data_dir) {
          os::exists(data_dir + "/agent/node-password");
 }
 
+bool is_too_late_to_list(const std::string& data_dir) {
+  return os::exists(data_dir + kEarlierFiles) || has_started_in(data_dir);
+}
+
 }  // namespace
 
 bool was_used_by_skerry(const std::string& data_dir) {
@@ -61,7 +65,7 @@ Status check_no_foreign_data(const std::string& data_dir) {
 Result<std::vector<std::string>> earlier_files(const std::string& data_dir) {
   const std::string top = data_dir + "/";
   std::vector<std::string> paths;
-  if (os::exists(data_dir + kEarlierFiles) || has_started_in(data_dir)) {
+  if (is_too_late_to_list(data_dir)) {
     for (const std::string text = TRY(os::read_if_present(data_dir + kEarlierFiles));
          const auto path : split(text, '\0'))
       if (!path.empty() && os::exists(top + std::string(path))) paths.emplace_back(path);
@@ -75,8 +79,13 @@ Result<std::vector<std::string>> earlier_files(const std::string& data_dir) {
   return paths;
 }
 
-Status record_earlier_files(const std::string& data_dir, const std::vector<std::string>& paths) {
-  if (os::exists(data_dir + kEarlierFiles) || (paths.empty() && has_started_in(data_dir))) return {};
+Status record_earlier_files(const std::string& data_dir) {
+  if (is_too_late_to_list(data_dir)) return {};
+  return store_earlier_files(data_dir, TRY(earlier_files(data_dir)));
+}
+
+Status store_earlier_files(const std::string& data_dir, const std::vector<std::string>& paths) {
+  if (os::exists(data_dir + kEarlierFiles)) return {};
   TRY(os::make_dirs(data_dir + "/agent", 0700));
   return os::write_file_atomic(data_dir + kEarlierFiles, join(paths, std::string(1, '\0')), 0600);
 }

@@ -30,7 +30,7 @@ Result<Layout> make_layout(const Options& options) {
   Layout layout = layout_of(options);
   TRY(check_no_foreign_data(layout.data_dir));
   TRY(create_directories(layout));
-  TRY(record_earlier_files(layout.data_dir, TRY(earlier_files(layout.data_dir))));
+  TRY(record_earlier_files(layout.data_dir));
   return layout;
 }
 
