@@ -48,6 +48,22 @@ Json config(const char* data) {
 
 std::string data_of(const api::ObjectPtr& object) { return json::dump(json::find(object->json(), "data")); }
 
+// With one version, whose spec has these `properties`.
+Json boats_crd(const Json& properties) {
+  Json crd = Json::parse(R"({"metadata":{"name":"boats.example.com"},"spec":{"group":"example.com",
+    "names":{"plural":"boats","singular":"boat","kind":"Boat","listKind":"BoatList"},"scope":"Namespaced",
+    "versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object",
+      "properties":{"spec":{"type":"object"}}}}}]}})");
+  crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"] = properties;
+  return crd;
+}
+
+void serve_boats(Cluster& c, const Json& crd, int64_t since = 0) {
+  const auto rows = api::rows_of_definition(api::Object::from_json(crd), since);
+  REQUIRE(rows);
+  c.catalog.set_custom("example.com", "boats", *rows);
+}
+
 }  // namespace
 
 TEST_CASE("ownership: who creates owns what he said and its defaults") {
@@ -241,15 +257,9 @@ TEST_CASE("ownership: the owner of a list that ceases to be atomic keeps the lis
   Cluster c;
   const api::Gvr boats{"example.com", "v1", "boats"};
   const auto define = [&](const char* list_type, int64_t since) {
-    Json crd = Json::parse(R"({"metadata":{"name":"boats.example.com"},"spec":{"group":"example.com",
-      "names":{"plural":"boats","singular":"boat","kind":"Boat","listKind":"BoatList"},"scope":"Namespaced",
-      "versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object",
-        "properties":{"spec":{"type":"object","properties":{"crew":{"type":"array","items":{"type":"string"}}}}}}}}]}})");
-    crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["crew"]
-       ["x-kubernetes-list-type"] = list_type;
-    auto rows = api::rows_of_definition(api::Object::from_json(crd), since);
-    REQUIRE(rows);
-    c.catalog.set_custom("example.com", "boats", *rows);
+    Json crew = Json::parse(R"({"type":"array","items":{"type":"string"}})");
+    crew["x-kubernetes-list-type"] = list_type;
+    serve_boats(c, boats_crd(json::object_of("crew", crew)), since);
   };
   const auto boat = [](const char* crew) {
     return Json{{"apiVersion", "example.com/v1"},
@@ -272,16 +282,11 @@ TEST_CASE("ownership: the owner of a list that ceases to be atomic keeps the lis
 
 TEST_CASE("ownership: versions of a custom kind, each with the names it gives to fields") {
   Cluster c;
-  const Json crd = Json::parse(R"({"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition",
-    "metadata":{"name":"boats.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
-    "names":{"plural":"boats","kind":"Boat","singular":"boat","listKind":"BoatList"},"versions":[
-      {"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":
-        {"type":"object","properties":{"a":{"type":"string"},"b":{"type":"string"}}}}}}},
-      {"name":"v2","served":true,"storage":false,"schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":
-        {"type":"object","properties":{"a":{"type":"string"},"b":{"type":"string"}}}}}}}]}})");
-  auto rows = api::rows_of_definition(api::Object::from_json(crd), 0);
-  REQUIRE(rows);
-  c.catalog.set_custom("example.com", "boats", *rows);
+  Json crd = boats_crd(Json::parse(R"({"a":{"type":"string"},"b":{"type":"string"}})"));
+  Json second = crd["spec"]["versions"][0];
+  second.update({{"name", "v2"}, {"storage", false}});
+  crd["spec"]["versions"].push_back(std::move(second));
+  serve_boats(c, crd);
   const api::Gvr one{"example.com", "v1", "boats"}, two{"example.com", "v2", "boats"};
   const auto boat = [](const char* version, const char* spec) {
     return Json{{"apiVersion", std::string("example.com/") + version},
@@ -308,7 +313,7 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   later["spec"]["versions"][0].update({{"served", false}, {"storage", false}});
   later["spec"]["versions"][1]["storage"] = true;
   later["spec"]["versions"][1]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["c"]["type"] = "string";
-  c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(later), 0).value());
+  serve_boats(c, later);
   moved = c.apply(two, "crew", boat("v2", R"({"a":"3","c":"new"})"));
   REQUIRE(moved);
   CHECK(json::dump((*moved)->json()["spec"]) == R"({"a":"3","c":"new"})");
@@ -318,15 +323,11 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
 
 TEST_CASE("ownership: a map that loses its last member stays if somebody has applied it as empty") {
   Cluster c;
-  const Json crd = Json::parse(R"({"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition",
-    "metadata":{"name":"boats.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
-    "names":{"plural":"boats","kind":"Boat","singular":"boat","listKind":"BoatList"},"versions":[
-      {"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":
-        {"type":"object","properties":{"tls":{"type":"object","properties":{"a":{"type":"string"}}},
-          "ports":{"type":"array","x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"],
-            "items":{"type":"object","required":["name"],"properties":{"name":{"type":"string"},
-              "tls":{"type":"object","properties":{"a":{"type":"string"}}}}}}}}}}}}]}})");
-  c.catalog.set_custom("example.com", "boats", api::rows_of_definition(api::Object::from_json(crd), 0).value());
+  const Json tls = Json::parse(R"({"type":"object","properties":{"a":{"type":"string"}}})");
+  Json ports = Json::parse(R"({"type":"array","x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"],
+    "items":{"type":"object","required":["name"],"properties":{"name":{"type":"string"}}}})");
+  ports["items"]["properties"]["tls"] = tls;
+  serve_boats(c, boats_crd({{"tls", tls}, {"ports", ports}}));
   const auto applied = [&](const char* manager, const char* spec) {
     const Json boat{
         {"apiVersion", "example.com/v1"}, {"kind", "Boat"}, {"metadata", {{"name", "x"}}}, {"spec", Json::parse(spec)}};
