@@ -370,6 +370,14 @@ std::optional<Comparison> Account::compare_shared(const Release::Item& item, con
   return out;
 }
 
+// A CRD may gain a field that was dropped as unknown. Returns a text that changes with the schema.
+std::string Account::watch_schema(const ObjectId& id) {
+  const api::ResourcePtr row = row_of(id);
+  if (!row || !row->custom) return "";
+  if (ignores_unknown_fields_) interests_.note(key_, api::kCustomResourceDefinitions, api::definition_of(*row)->key());
+  return "/" + std::to_string(row->custom->since);
+}
+
 Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend, bool creates) {
   for (int tries = 1;; ++tries) {
     auto result = compare_once(item, secretive, mend, creates);
@@ -397,10 +405,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   }
   const Json rules = ignore_rules_for(item);
   const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
-  // A CRD may gain a field that was dropped as unknown.
-  const api::ResourcePtr row = row_of(item.id);
-  const std::string schema = row && row->custom ? "/" + std::to_string(row->custom->since) : "";
-  const std::string state = tree::digest_of(item.text + json::dump(rules) + version + schema).substr(0, 15);
+  const std::string state =
+      tree::digest_of(item.text + json::dump(rules) + version + watch_schema(item.id)).substr(0, 15);
   if (agreed_before_.contains(state) || agreeing_.contains(state)) {
     agreeing_.insert(state);
     return out;
@@ -586,15 +592,17 @@ Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
   return send(std::move(request), std::move(object), secretive);
 }
 
-void Account::drop_unknown_fields(const api::Resource& row, Json& object) {
-  if (!ignores_unknown_fields_) return;
+std::set<std::string> Account::drop_unknown_fields(const api::Resource& row, Json& object) const {
   std::set<std::string> paths;
-  remove_unknown_fields(api::MergeType(*row.schema), object, paths);
-  for (const std::string& path : paths) ignored_fields_.insert(ObjectId::of(object).text() + " " + path);
+  if (ignores_unknown_fields_) remove_unknown_fields(api::MergeType(*row.schema), object, paths);
+  return paths;
 }
 
-std::string Account::ignored_fields() const {
-  return join(std::vector<std::string>(ignored_fields_.begin(), ignored_fields_.end()), ", ");
+std::set<std::string> Account::ignored_fields(const Release::Item& item) const {
+  const api::ResourcePtr row = context_.catalog.find_kind(item.id.api_version, item.id.kind);
+  if (!row || !ignores_unknown_fields_) return {};
+  Json object = item.object();
+  return drop_unknown_fields(*row, object);
 }
 
 // An apply cannot repeat a key, and dropping an entry may change the meaning: a Service may refer to the second name

@@ -48,7 +48,7 @@ class Account {
   client::Client& client() { return *client_; }  // with its rights
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
   void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
-  std::string ignored_fields() const;  // so far, for a message
+  std::set<std::string> ignored_fields(const Release::Item& item) const;  // their paths
   // Names the release whose items are compared from here on. `rewritten` is that of its Record.
   // `is_undoing`: the steps of a rollback are running.
   void use_release(const Release& release, const std::string& occasion, Json rewritten, bool is_undoing);
@@ -99,7 +99,8 @@ class Account {
   // `object` is the body, unless the request has one.
   Result<Json> send(api::Request request, Json object, bool secretive);
   Result<api::ObjectPtr> send_for_object(api::Request request, Json object, bool secretive);
-  void drop_unknown_fields(const api::Resource& row, Json& object);
+  std::string watch_schema(const ObjectId& id);
+  std::set<std::string> drop_unknown_fields(const api::Resource& row, Json& object) const;  // Returns their paths.
   Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
                                            bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend, bool creates);
@@ -130,7 +131,6 @@ class Account {
   Json rewritten_;
   std::set<std::string> autoscaled_;  // ObjectId::text() of the targets of the release's autoscalers
   bool ignores_unknown_fields_ = false;
-  std::set<std::string> ignored_fields_;
 };
 
 }  // namespace skerry::gitops

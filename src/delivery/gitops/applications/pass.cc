@@ -244,8 +244,6 @@ Status ApplicationPass::consider(const Release& latest) {
     record_.retries = is_retry ? record_.retries + 1 : 0;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
-    if (const std::string fields = account_.ignored_fields(); !fields.empty())
-      tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
     const bool jobs_have_run = target.was_applied || (continues_flux_release(latest) && !latest.helm.name.empty());
     return begin(record_.latest, latest, occasion, rehearsal.changes,
                  jobs_have_run ? job_digests(latest) : jobs_skipped_in_move(latest));

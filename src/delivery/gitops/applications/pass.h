@@ -147,6 +147,7 @@ class ApplicationPass {
   bool replaces_running_hook(const Release& next) const;
   bool waits_for_health(const std::vector<ReleaseStep>& steps) const;
   Result<Health> take_step(const std::vector<ReleaseStep>& steps);
+  void report_ignored_fields(const ReleaseStep& step);
   Health health_after_hooks() const;
   Health limit_by_timeout(Health health);
   Health apply_wave(const std::vector<ReleaseStep>& steps);

@@ -11,6 +11,7 @@
 #include "kube/health/cause.h"
 #include "kube/health/reasons.h"
 #include "lib/base/duration.h"
+#include "lib/base/strings.h"
 
 namespace skerry::gitops {
 namespace {
@@ -123,7 +124,9 @@ bool ApplicationPass::waits_for_health(const std::vector<ReleaseStep>& steps) co
 // Healthy: it is done. Final: it has failed, or its time is up.
 Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps) {
   const ReleaseStep& step = steps[record_.step];
-  if (const auto here = std::pair(record_.run, record_.step); memory_.step != here) {
+  const auto here = std::pair(record_.run, record_.step);
+  const bool begins = memory_.step != here;
+  if (begins) {
     memory_.step = here;
     memory_.step_since = now_;
     memory_.written.clear();
@@ -145,7 +148,17 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
       health = health_after_hooks();
     }
   }
+  if (begins) report_ignored_fields(step);
   return limit_by_timeout(std::move(health));
+}
+
+// The rehearsal cannot tell, because an earlier step may install or upgrade the CRDs.
+void ApplicationPass::report_ignored_fields(const ReleaseStep& step) {
+  if (record_.occasion == "delete" || (step.kind != ReleaseStep::kWave && step.kind != ReleaseStep::kHook)) return;
+  std::vector<std::string> fields;
+  for (const Release::Item* item : step.items)
+    for (const std::string& path : account_.ignored_fields(*item)) fields.push_back(item->id.text() + " " + path);
+  if (!fields.empty()) tell(true, "UnknownFields", "unknown fields are ignored: " + join(fields, ", "));
 }
 
 // The worst that this pass has seen of the objects of the earlier steps.

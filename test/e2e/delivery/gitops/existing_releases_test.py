@@ -53,6 +53,14 @@ def scale(name, **spec):
     return resource("example.com/v1", "Scale", name, spec=spec)
 
 
+def lamp(name="own", **spec):
+    return resource("example.com/v1", "Lamp", name, spec={"name": "a", "size": "large", **spec})
+
+
+def unknown_field_events(application):
+    return s.get(f"/api/v1/events?fieldSelector=reason=UnknownFields,involvedObject.name={application}")["items"]
+
+
 def record(name, version, status, kind="secrets"):
     labels = {"owner": "helm", "name": name, "version": str(version), "status": status}
     s.must("POST", CORE + kind, {"metadata": {"name": f"sh.helm.release.v1.{name}.v{version}", "labels": labels}})
@@ -72,7 +80,7 @@ PASSWORD = """{{ $old := lookup "v1" "Secret" "default" "password" }}
 git.commit({**chart("timedout", *phases("timedout")), **chart("restored", templates=PASSWORD), **chart("pulls", config_map("pulls")),
             **chart("older", config_map("older"), crds=documents(crd("tills", SMALL), crd("scales", LARGE), crd("shelves", SMALL))),
             **chart("pooled", resource("example.com/v1", "Farm", "own", spec={"north": {}}), crds=documents(farms(LARGE))),
-            **chart("early", resource("example.com/v1", "Lamp", "own", spec={"name": "a", "size": "large"}), crds=documents(crd("lamps", SMALL))),
+            **chart("early", lamp(), crds=documents(crd("lamps", SMALL))),
             **chart("hooked", hook_crd(SMALL)), "undone/a.yaml": documents(crd("carts", SMALL)),
             "plain/a.yaml": documents(crd("tills", OTHER)), "newer/a.yaml": documents(crd("shelves", LARGE))})
 s = Follower()
@@ -140,6 +148,18 @@ install("early")
 check(s.get(LAMP)["spec"] == {"name": "a"}, "a field that the CRD lacks is ignored, as in Helm")
 s.becomes("the CRD gains it", "Synced", s.push({"early/crds/b.yaml": documents(crd("lamps", LARGE))}), "early")
 check(s.get(LAMP)["spec"] == {"name": "a", "size": "large"}, "and the unchanged manifest is applied again")
+warned = [e["message"] for e in s.until("an event names the field", lambda: unknown_field_events("early"))]
+check(len(warned) == 1 and "Lamp default/own" in warned[0] and "size" in warned[0], "that the first installation has ignored")
+s.becomes("an object and its CRD gain only a field", "Synced", s.push({
+    "early/crds/b.yaml": documents(crd("lamps", [*LARGE, "shade"])), "early/templates/a.yaml": documents(lamp(shade="red"))}), "early")
+check(s.get(LAMP)["spec"].get("shade") == "red", "which is applied")
+s.becomes("the object alone gains another", "Synced", s.push({"early/templates/a.yaml": documents(lamp(shade="red", cord="long"))}), "early")
+s.until("which is reported", lambda: any("cord" in e["message"] for e in unknown_field_events("early")))
+check(not any("shade" in e["message"] for e in unknown_field_events("early")), "unlike the one that came with its CRD")
+s.push(chart("guest", lamp("guest", cord="short")))
+install("guest", drift="Repair")
+s.push({"early/crds/b.yaml": documents(crd("lamps", [*LARGE, "shade", "cord"]))})
+s.until("a field is repaired once another Application's CRD has it", lambda: s.get(LAMP.replace("own", "guest"))["spec"].get("cord") == "short")
 install("pooled")
 s.patch("/apis/example.com/v1/namespaces/default/farms/own", {"spec": {"north": {"size": "large"}}})
 s.becomes("so is a user's value in a map entry of the chart's object", "DryRunFailed", s.push({"pooled/crds/b.yaml": documents(farms(OTHER))}), "pooled")
