@@ -135,11 +135,6 @@ bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
          json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
 }
 
-bool has_entry_for(const Json& application, const ObjectId& id) {
-  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
-                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
-}
-
 Json patch_operation(const char* name, const std::string& path, Json value) {
   return {{"op", name}, {"path", path}, {"value", std::move(value)}};
 }

@@ -81,4 +81,9 @@ bool Siblings::is_undecided(const Json& application) {
   return json::str(api::find_condition(source, "Ready"), "status") != "False";
 }
 
+Result<Json> application_named(client::Client& client, const std::string& key) {
+  const auto [ns, name] = api::split_key(key);
+  return value_if_there(client.get(applications_gvr(), ns, name));
+}
+
 }  // namespace skerry::gitops

@@ -54,4 +54,6 @@ class Siblings {
   std::map<std::string, std::optional<std::set<std::string>>> wanted_;  // by uid and release
 };
 
+Result<Json> application_named(client::Client& client, const std::string& key);  // null if there is none
+
 }  // namespace skerry::gitops

@@ -100,12 +100,6 @@ bool is_abandoned_release(const RestoredRelease& restored, const api::List& appl
          });
 }
 
-// Null if there is none.
-Result<Json> application_named(client::Client& client, const std::string& key) {
-  const auto [ns, name] = api::split_key(key);
-  return value_if_there(client.get(applications_gvr(), ns, name));
-}
-
 // Secrets may also differ from those of the backup because Git has changed them.
 Result<bool> has_other_passwords(client::AddOnContext& context, const SavedRelease& saved,
                                  const RestoredRelease& present, bool is_own_backup) {
