@@ -145,6 +145,16 @@ Result<Jwt> Jwt::parse(std::string_view token) {
              token.substr(0, parts[0].size() + 1 + parts[1].size())};
 }
 
+std::string Jwt::issuer() const {
+  const std::string named = json::str(claims, "iss");
+  // Google issues some tokens without the scheme, which Kubernetes accepts from this issuer alone.
+  return named == "accounts.google.com" ? "https://" + named : named;
+}
+
+void add_credential_id(api::UserInfo& user, const std::string& jti) {
+  if (!jti.empty()) user.extra["authentication.kubernetes.io/credential-id"] = {"JTI=" + jti};
+}
+
 std::vector<std::string> Jwt::audiences() const {
   const Json& aud = json::find(claims, "aud");
   return aud.is_string() ? std::vector{aud.get<std::string>()} : json::strings(aud);

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kube/api/request.h"
 #include "lib/base/result.h"
 #include "lib/json/json.h"
 
@@ -28,9 +29,12 @@ struct Jwt {
 
   // Unauthorized where it is none.
   static Result<Jwt> parse(std::string_view token);
-  std::string issuer() const { return json::str(claims, "iss"); }
+  std::string issuer() const;
   std::vector<std::string> audiences() const;
 };
+
+// Notes the `jti` of the token, if it has one, for audit events and for rules that revoke it.
+void add_credential_id(api::UserInfo& user, const std::string& jti);
 
 // A claim that is a time, in Unix seconds; numbers may have a fraction.
 std::optional<int64_t> time_claim(const Json& claims, const char* name);

@@ -144,24 +144,31 @@ Status check_rules(const std::vector<ClaimRule>& rules, const Json& variable, co
   return {};
 }
 
-// Whoever can change his address at the provider would be anybody.
-Status check_email(const Json& config) {
-  auto names = [](const std::string& text, std::string_view claim) {
-    for (size_t at = text.find(claim); at != std::string::npos; at = text.find(claim, at + 1)) {
-      const size_t end = at + claim.size();
-      if (end == text.size() || !(isalnum(static_cast<unsigned char>(text[end])) || text[end] == '_')) return true;
-    }
-    return false;
-  };
+bool has_word(const std::string& text, std::string_view word) {
+  for (size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
+    const size_t end = at + word.size();
+    if (end == text.size() || !(isalnum(static_cast<unsigned char>(text[end])) || text[end] == '_')) return true;
+  }
+  return false;
+}
+
+bool reads_claim(const std::string& expression, const std::string& claim) {
+  return has_word(expression, "claims." + claim) || has_word(expression, "claims.?" + claim);
+}
+
+// Whether the user name is an address that no expression verifies. Whoever can change that address at the provider
+// would be anybody.
+Result<bool> must_verify_email(const Json& config) {
   const Json& mappings = json::find(config, "claimMappings");
   const std::string username = json::str(mappings, {"username", "expression"});
-  if (!names(username, "claims.email")) return {};
-  bool verified = names(username, "claims.email_verified");
+  if (!reads_claim(username, "email")) return json::str(mappings, {"username", "claim"}) == "email";
+  bool verified = reads_claim(username, "email_verified");
   for (const Json& extra : json::list_of(mappings, "extra"))
-    verified = verified || names(json::str(extra, "valueExpression"), "claims.email_verified");
+    verified = verified || reads_claim(json::str(extra, "valueExpression"), "email_verified");
   for (const Json& rule : json::list_of(config, "claimValidationRules"))
-    verified = verified || names(json::str(rule, "expression"), "claims.email_verified");
-  if (verified) return {};
+    verified = verified || reads_claim(json::str(rule, "expression"), "email_verified");
+  // Kubernetes also refuses `claims.?email`. Commit 7a9bd3d9 accepts it, and an upgraded server has to start.
+  if (verified || !has_word(username, "claims.email")) return !verified;
   return bad_field("claimMappings.username.expression",
                    "claims.email_verified must be used in claimMappings.username.expression or "
                    "claimMappings.extra[*].valueExpression or claimValidationRules[*].expression when claims.email is "
@@ -185,6 +192,7 @@ struct JwtAuthenticator::Config {
   ClaimMapping username, groups, uid;
   std::vector<std::pair<std::string, cel::Program>> extra;
   std::vector<ClaimRule> claim_rules, user_rules;
+  bool verifies_email = false;
 };
 
 Result<JwtAuthenticator> JwtAuthenticator::create(const Json& config, std::vector<std::string> algorithms) {
@@ -238,7 +246,7 @@ Result<JwtAuthenticator> JwtAuthenticator::create(const Json& config, std::vecto
   out->claim_rules =
       TRY(parse_claim_rules(json::find(config, "claimValidationRules"), "claimValidationRules", "claims"));
   out->user_rules = TRY(parse_claim_rules(json::find(config, "userValidationRules"), "userValidationRules", "user"));
-  TRY(check_email(config));
+  out->verifies_email = TRY(must_verify_email(config));
   return JwtAuthenticator(std::move(out));
 }
 
@@ -266,13 +274,14 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
       }))
     return not_him("it is for another audience");
 
+  const Json& verified = json::find(token.claims, "email_verified");
+  if (c.verifies_email && !verified.is_null() && verified != true) return not_him("email not verified");
+
   api::UserInfo user;
   if (c.username.expression) {
     const auto name = TRY(yield_of(*c.username.expression, token.claims));
     if (name.size() == 1) user.name = name.front();
   } else {
-    const Json& verified = json::find(token.claims, "email_verified");
-    if (c.username.claim == "email" && !verified.is_null() && verified != true) return not_him("email not verified");
     const std::string name = TRY(text_of_claim(token.claims, c.username.claim));
     if (!name.empty()) user.name = c.username.prefix + name;
   }
@@ -291,6 +300,7 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
     for (const std::string& uid : TRY(yield_of(*c.uid.expression, token.claims))) user.uid = uid;
   for (const auto& [key, expression] : c.extra)
     if (auto values = TRY(yield_of(expression, token.claims)); !values.empty()) user.extra[key] = std::move(values);
+  add_credential_id(user, json::str(token.claims, "jti"));
 
   TRY(check_rules(c.claim_rules, token.claims, "claims"));
   if (!c.user_rules.empty()) {

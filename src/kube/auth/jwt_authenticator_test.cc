@@ -107,6 +107,34 @@ userValidationRules:
   CHECK(with({{"roles", 7}}).find("oidc: error evaluating") != std::string::npos);
 }
 
+TEST_CASE("providers: an address is verified also if it is selected as optional") {
+  const Json verified = {{"email", "a@b"}, {"email_verified", true}};
+  const Json unverified = {{"email", "a@b"}, {"email_verified", false}};
+  const Json ruled =
+      configured("  username: {expression: claims.email}",
+                 "claimValidationRules: [{expression: 'claims.?email_verified.orValue(true) == true', message: nay}]");
+  CHECK(who(ruled, verified) == "a@b  [] {}");
+  CHECK(who(ruled, unverified).contains("failed: nay"));
+  const Json unruled = configured("  username: {expression: \"claims.?email.orValue('')\"}");
+  CHECK(who(unruled, verified) == "a@b  [] {}");
+  CHECK(who(unruled, unverified) == "oidc: email not verified");
+}
+
+TEST_CASE("providers: a rule can revoke a token by its ID") {
+  const Json config = configured(kPlain, R"y(
+userValidationRules:
+- {expression: "user.extra['authentication.kubernetes.io/credential-id'] != ['JTI=lost']", message: revoked})y");
+  CHECK(who(config, {{"jti", "kept"}}) == R"(id:jane  [] {"authentication.kubernetes.io/credential-id":["JTI=kept"]})");
+  CHECK(who(config, {{"jti", "lost"}}).contains("failed: revoked"));
+}
+
+TEST_CASE("providers: only Google's issuer may lack its scheme") {
+  Json config = configured(kPlain);
+  CHECK(who(config, {{"iss", "id.example"}}) == "oidc: another issuer");
+  config["issuer"]["url"] = "https://accounts.google.com";
+  CHECK(who(config, {{"iss", "accounts.google.com"}}) == "id:jane  [] {}");
+}
+
 TEST_CASE("providers: what is configured wrongly is named") {
   struct Row {
     const char *config, *complaint;

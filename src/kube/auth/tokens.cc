@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kube/auth/certificates.h"
+#include "kube/auth/jwt.h"
 #include "lib/base/strings.h"
 
 namespace skerry::auth {
@@ -89,7 +90,7 @@ api::UserInfo ServiceAccountClaims::user() const {
   user.name = "system:serviceaccount:" + ns + ":" + name;
   user.uid = uid;
   user.groups = {"system:serviceaccounts", "system:serviceaccounts:" + ns, "system:authenticated"};
-  if (!id.empty()) user.extra["authentication.kubernetes.io/credential-id"] = {"JTI=" + id};
+  add_credential_id(user, id);
   if (!pod_name.empty()) {
     user.extra["authentication.kubernetes.io/pod-name"] = {pod_name};
     user.extra["authentication.kubernetes.io/pod-uid"] = {pod_uid};
