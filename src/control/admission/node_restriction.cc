@@ -170,9 +170,8 @@ class NodeRestriction final : public Plugin {
     if (a.existing && json::array_or_empty(json::find(*a.object, {"spec", "taints"})) !=
                           json::array_or_empty(json::find(*a.existing, {"spec", "taints"})))
       return refuse(a, "node \"" + node + "\" is not allowed to modify taints");
-    if (json::find(*a.object, {"metadata", "ownerReferences"}).is_array() &&
-        (!a.existing || json::find(*a.object, {"metadata", "ownerReferences"}) !=
-                            json::find(*a.existing, {"metadata", "ownerReferences"})))
+    if (json::array_or_empty(json::find(*a.object, {"metadata", "ownerReferences"})) !=
+        json::array_or_empty(a.existing ? json::find(*a.existing, {"metadata", "ownerReferences"}) : none))
       return refuse(a, "node \"" + node + "\" is not allowed to set ownerReferences");
     // Every other node sends that range's packets here, and the API server believes it is its pods': only the allocator
     // gives it.

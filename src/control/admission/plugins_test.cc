@@ -214,6 +214,11 @@ TEST_CASE("node restriction: a node writes about itself") {
   CHECK(!run(*plugin, node, &n));
   const Json given = n;
   CHECK(run(*plugin, node, &n, &given, api::Verb::kUpdate));
+  Json owned = given;
+  owned["metadata"]["ownerReferences"] = Json::array({owner});
+  CHECK(run(*plugin, node, &owned, &owned, api::Verb::kUpdate));
+  CHECK(!run(*plugin, node, &owned, &given, api::Verb::kUpdate));
+  CHECK(!run(*plugin, node, &n, &owned, api::Verb::kUpdate));
   auto token = as_node(create(api::kServiceAccounts, "a"));
   token.name = "default";
   token.subresource = "token";

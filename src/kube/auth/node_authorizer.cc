@@ -205,7 +205,8 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       return no("can only read service accounts of its own pods");
     }
     if (r == "pods" && a.subresource.empty() && is_read(a.verb)) {
-      if (a.verb == "get") return runs_on(a.ns + "/" + a.name, node) ? kYes : no(no_path);
+      if (!a.name.empty() && runs_on(a.ns + "/" + a.name, node)) return kYes;
+      if (a.verb == "get") return no(no_path);
       if (const std::string* asked = a.fields.exact("spec.nodeName"); asked && *asked == node) return kYes;
       return no("can only list/watch pods with spec.nodeName field selector");
     }

@@ -167,6 +167,8 @@ TEST_CASE("node authoriser: only what its pods refer to") {
   CHECK(nodes.authorize(asks(n1, "get", "secrets", "ns", "s")).allowed());
   CHECK(!nodes.authorize(asks(n2, "get", "secrets", "ns", "s")).allowed());
   CHECK(!nodes.authorize(asks(n1, "list", "secrets", "ns")).allowed());
+  CHECK(nodes.authorize(asks(n1, "watch", "pods", "ns", "p")).allowed());
+  CHECK(!nodes.authorize(asks(n2, "watch", "pods", "ns", "p")).allowed());
   CHECK(!nodes.authorize(asks(n1, "update", "secrets", "ns", "s")).allowed());
   CHECK(nodes.authorize(asks(n1, "create", "serviceaccounts", "ns", "sa", "token")).allowed());
   CHECK(nodes.authorize(asks(n1, "update", "nodes", "", "n1", "status")).allowed());

@@ -148,7 +148,8 @@ struct KubeletServer::Impl {
   Status authorize_token(const http::Request& request) {
     constexpr std::string_view scheme = "Bearer ";
     const std::string_view header = request.headers.get("Authorization");
-    if (!header.starts_with(scheme)) return Error(Reason::kUnauthorized, "Unauthorized");
+    if (!http::equal_ignoring_case(header.substr(0, scheme.size()), scheme))
+      return Error(Reason::kUnauthorized, "Unauthorized");
     const std::string token(trim(header.substr(scheme.size())));
     const RequiredAccess required = required_access(request.method, path_segments(request));
     Status allowed = Error(Reason::kForbidden, "Forbidden");

@@ -293,15 +293,19 @@ TEST_CASE("kubelet server: only the API server gets in") {
 TEST_CASE("kubelet server: the owner of a token needs the right to the subresource of the path") {
   Fixture f;
   http::Client client({.tls = f.client_tls(nullptr)});
+  std::string scheme = "Bearer ";
   auto status = [&](const std::string& path, const std::string& token, const std::string& method = "GET") {
     http::ClientRequest request;
     request.method = method;
     request.url = "https://127.0.0.1:" + std::to_string(f.kubelet->port()) + path;
-    if (!token.empty()) request.headers.set("Authorization", "Bearer " + token);
+    if (!token.empty()) request.headers.set("Authorization", scheme + token);
     auto response = client.send(request);
     return response ? response->status : -1;
   };
   CHECK(status("/metrics/resource", "metrics") == 200);
+  scheme = "bearer ";
+  CHECK(status("/metrics/resource", "metrics") == 200);
+  scheme = "Bearer ";
   CHECK(status("/stats/summary", "stats") == 200);
   CHECK(status("/stats/summary", "metrics") == 403);
   CHECK(status("/metrics/resource", "") == 401);

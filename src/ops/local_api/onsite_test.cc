@@ -167,7 +167,8 @@ TEST_CASE("on site: a signature names a person only for its purpose, and while h
 TEST_CASE("on site: a node is told only of people, and of the kinds that it shows") {
   const Json binding = parsed(R"({"metadata":{"namespace":"a"},"subjects":[{"kind":"Group","name":"staff"},
                                   {"kind":"ServiceAccount","name":"robot"}]})");
-  const Json role = parsed(R"({"rules":[{"apiGroups":[""],"verbs":["get"],"resources":["secrets","pods/log"]}]})");
+  const Json role = parsed(R"({"rules":[{"apiGroups":[""],"verbs":["get"],"resources":["secrets","pods/log"]},
+                               {"apiGroups":[""],"verbs":["list"],"resources":["persistentvolumes"]}]})");
   const Json grants = Json::array({grant_of(binding, role)});
   CHECK(json::dump(grants).find("robot") == std::string::npos);
   CHECK(json::dump(grants).find("secrets") == std::string::npos);
@@ -181,6 +182,12 @@ TEST_CASE("on site: a node is told only of people, and of the kinds that it show
   CHECK(is_granted(grants, asked));
   asked.ns = "";
   CHECK(!is_granted(grants, asked));
+  Json cluster_binding = binding;
+  cluster_binding["metadata"].erase("namespace");
+  asked.verb = "list";
+  asked.resource = "persistentvolumes";
+  asked.subresource = "";
+  CHECK(is_granted(Json::array({grant_of(cluster_binding, role)}), asked));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kShownKinds =
     "* pods configmaps services endpointslices nodes events deployments replicasets daemonsets statefulsets "
-    "controllerrevisions";
+    "controllerrevisions persistentvolumes";
 
 bool is_person(const Json& subject) {
   const std::string name = json::str(subject, "name");
