@@ -32,7 +32,7 @@ def exec_without_container():
 
 
 policy("validating", "warn", {"validations": [{"expression": "false", "message": "exec is recorded"}]}, validationActions=["Warn"])
-check(poll(lambda: "exec is recorded" in exec_without_container()[1]) and exec_without_container()[0] == 101, "a policy warns about an exec")
+check(poll(lambda: (answer := exec_without_container())[0] == 101 and "exec is recorded" in answer[1]), "a policy warns about an exec")
 policy("validating", "vault", {"validations": [{"expression": "!has(object.container) || object.container != 'vault'"}]}, validationActions=["Deny"])
 check(poll(lambda: exec_without_container()[0] == 422), "a policy sees the container that an annotation selects")
 policy("mutating", "wrap", {"reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": {
