@@ -79,8 +79,13 @@ class Removal {
   explicit Removal(Complaints& complaints) : complaints_(complaints) {}
 
   // From now on, directory() and entries() leave it in place.
+  Status spare(const fs::path& path) {
+    retained_.push_back(TRY(resolved(path)));
+    return {};
+  }
+  // The same, and it is reported.
   Status retain(const RetainedData& data) {
-    retained_.push_back(TRY(resolved(data.directory)));
+    TRY(spare(data.directory));
     std::cout << "kept " << data.directory.string() << ": " << data.description << std::endl;
     return {};
   }
@@ -330,9 +335,16 @@ Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, 
   for (const RetainedData& data : TRY(find_retained_data(settings))) TRY(remove.retain(data));
   for (const std::string& path : earlier)
     TRY(remove.retain({data_dir + "/" + path, "it was there before Skerry first started"}));
+  // The list goes last, because the try after a failure or an interruption needs it.
+  if (!earlier.empty()) {
+    TRY(store_earlier_files(data_dir, earlier));
+    TRY(remove.spare(earlier_files_list(data_dir)));
+  }
   remove.entries(data_dir, kDataEntries);
-  // The next try needs the list.
-  return complaints.list().empty() || earlier.empty() ? Status() : store_earlier_files(data_dir, earlier);
+  if (earlier.empty() || !complaints.list().empty()) return {};
+  TRY(os::remove_tree(earlier_files_list(data_dir)));
+  remove.empty_folder(data_dir + "/agent", false);
+  return {};
 }
 
 int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses) {

@@ -13,7 +13,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr char kEarlierFiles[] = "/agent/earlier-files";  // Zero bytes separate its paths.
 // The installer creates these, or an uninstall has rules of its own for them.
 constexpr std::array kKnownEntries{"agent/images", "agent/estate", "agent/pod-manifests", "server/manifests",
                                    "server/static"};
@@ -36,7 +35,7 @@ bool has_started_in(const std::string& data_dir) {
 }
 
 bool is_too_late_to_list(const std::string& data_dir) {
-  return os::exists(data_dir + kEarlierFiles) || has_started_in(data_dir);
+  return os::exists(earlier_files_list(data_dir)) || has_started_in(data_dir);
 }
 
 }  // namespace
@@ -62,11 +61,13 @@ Status check_no_foreign_data(const std::string& data_dir) {
                                         ", which Skerry cannot use and would damage. Choose another directory");
 }
 
+std::string earlier_files_list(const std::string& data_dir) { return data_dir + "/agent/earlier-files"; }
+
 Result<std::vector<std::string>> earlier_files(const std::string& data_dir) {
   const std::string top = data_dir + "/";
   std::vector<std::string> paths;
   if (is_too_late_to_list(data_dir)) {
-    for (const std::string text = TRY(os::read_if_present(data_dir + kEarlierFiles));
+    for (const std::string text = TRY(os::read_if_present(earlier_files_list(data_dir)));
          const auto path : split(text, '\0'))
       if (!path.empty() && os::exists(top + std::string(path))) paths.emplace_back(path);
     return paths;
@@ -85,9 +86,9 @@ Status record_earlier_files(const std::string& data_dir) {
 }
 
 Status store_earlier_files(const std::string& data_dir, const std::vector<std::string>& paths) {
-  if (os::exists(data_dir + kEarlierFiles)) return {};
+  if (os::exists(earlier_files_list(data_dir))) return {};
   TRY(os::make_dirs(data_dir + "/agent", 0700));
-  return os::write_file_atomic(data_dir + kEarlierFiles, join(paths, std::string(1, '\0')), 0600);
+  return os::write_file_atomic(earlier_files_list(data_dir), join(paths, std::string(1, '\0')), 0600);
 }
 
 }  // namespace skerry::app

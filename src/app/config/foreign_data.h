@@ -16,6 +16,8 @@ Status check_no_foreign_data(const std::string& data_dir);
 // What was already there before the first start, in the directories that an uninstall deletes. The paths exist, and are
 // relative to the data directory.
 Result<std::vector<std::string>> earlier_files(const std::string& data_dir);
+// The file in which they are stored, separated by zero bytes.
+std::string earlier_files_list(const std::string& data_dir);
 // Lists and stores them if this is the first start.
 Status record_earlier_files(const std::string& data_dir);
 // Does nothing if a list is stored already.
