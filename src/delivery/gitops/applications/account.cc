@@ -135,6 +135,11 @@ bool is_inactive_autoscaler(const api::Object& autoscaler, const Json& live) {
          json::str(api::find_condition(live, "ScalingActive"), "reason") == "ScalingDisabled";
 }
 
+bool has_entry_for(const Json& application, const ObjectId& id) {
+  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
+                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
+}
+
 Json patch_operation(const char* name, const std::string& path, Json value) {
   return {{"op", name}, {"path", path}, {"value", std::move(value)}};
 }
@@ -271,7 +276,7 @@ Status Account::check_claim(const Json& live) {
   const bool outranked = name_.empty() && ns != kAdministratorsNamespace;
   if (ns.empty() || name.empty() || owner == key_ || outranked) return {};
   interests_.note(key_, applications_gvr(), owner);
-  const Json other = TRY(value_if_there(context_.client.get(applications_gvr(), ns, name)));
+  const Json other = TRY(application_named(context_.client, owner));
   const std::string key = ObjectId::of(live).key();
   for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
     if (ObjectId::from_entry(entry).key() != key) continue;

@@ -1,7 +1,5 @@
 #include "delivery/gitops/applications/names.h"
 
-#include <algorithm>
-
 #include "kube/api/catalog.h"
 #include "kube/api/object.h"
 #include "lib/base/duration.h"
@@ -47,11 +45,6 @@ bool is_application_key(const std::string& key) {
 
 bool has_been_healthy(const Json& application) {
   return !json::str(application, {"status", "progress", "healthy"}).empty();
-}
-
-bool has_entry_for(const Json& application, const ObjectId& id) {
-  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"),
-                             [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); });
 }
 
 bool is_being_deleted(const Json& object) { return !json::find(object, {"metadata", "deletionTimestamp"}).is_null(); }

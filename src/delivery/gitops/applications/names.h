@@ -40,7 +40,6 @@ struct ObjectId {
 
 bool is_application_key(const std::string& key);  // whether it is a valid value of kApplicationMark
 bool has_been_healthy(const Json& application);
-bool has_entry_for(const Json& application, const ObjectId& id);  // in status.objects
 bool is_being_deleted(const Json& object);
 bool has_observed_spec(const Json& object);  // by status.observedGeneration
 std::chrono::nanoseconds timeout_of(const Json& application_spec);

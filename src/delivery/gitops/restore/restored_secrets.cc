@@ -131,9 +131,8 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
     const std::string owner = annotation_in(present, kApplicationMark);
     Json values = values_that_differ(json::find(object, "data"), present);
     if (values.is_null() || api::split_key(owner).first != api::split_key(application).first) continue;
-    // Whoever may edit the Secret can write any name into its annotation.
-    if (owner != changed.owner && is_application_key(owner) &&
-        has_entry_for(TRY(application_named(client, owner)), {"v1", "Secret", ns, id.name}))
+    // Whoever may edit the Secret can write any name there. The Secret itself is not listed if it is a hook.
+    if (owner != changed.owner && is_application_key(owner) && has_state_in(TRY(application_named(client, owner)), ns))
       changed.owner = owner;
     changed.writers[id.name] = writers_of_values(object, values);
     changed.values[id.name] = std::move(values);

@@ -6,7 +6,7 @@
 
 using namespace skerry;
 
-TEST_CASE("restored secrets: they go to another Application only if that one lists them") {
+TEST_CASE("restored secrets: they go to another Application only if that one has data in their namespace") {
   const auto secret = [](const char* application, const char* password) {
     Json object = Json::parse(R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"db","namespace":"shop"}})");
     object["metadata"]["annotations"][gitops::kApplicationMark] = application;
@@ -24,10 +24,15 @@ TEST_CASE("restored secrets: they go to another Application only if that one lis
   };
 
   SUBCASE("it does not exist") { CHECK(owner() == "kube-system/old"); }
-  SUBCASE("it has other objects") {
+  SUBCASE("it is elsewhere") {
     other["status"]["objects"].push_back(gitops::ObjectId{"v1", "Secret", "bank", "db"}.entry());
     cluster.add(other);
     CHECK(owner() == "kube-system/old");
+  }
+  SUBCASE("the Secret is one of its hooks") {
+    other["status"]["objects"].push_back(gitops::ObjectId{"apps/v1", "StatefulSet", "shop", "db"}.entry());
+    cluster.add(other);
+    CHECK(owner() == "kube-system/other");
   }
   SUBCASE("it has taken the Secret over") {
     other["status"]["objects"].push_back(gitops::ObjectId{"v1", "Secret", "shop", "db"}.entry());

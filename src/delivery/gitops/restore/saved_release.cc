@@ -181,6 +181,13 @@ bool has_backed_up_state(const ObjectId& id) {
          id.is("", "PersistentVolumeClaim") || id.is("", "Secret") || id.is("argoproj.io", "Rollout");
 }
 
+bool has_state_in(const Json& application, const std::string& ns) {
+  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"), [&](const Json& entry) {
+    const ObjectId id = ObjectId::from_entry(entry);
+    return id.ns == ns && has_backed_up_state(id);
+  });
+}
+
 bool is_passive(const ObjectId& id) {
   const std::string_view group = api::split_api_version(id.api_version).first;
   if (group.empty()) return id.kind != "Pod" && id.kind != "ReplicationController";

@@ -73,6 +73,8 @@ bool lacks_webhook_ca(const Release::Item& item);
 bool is_restorable_secret(const Json& object);
 // Whether objects of this kind have or write the data that a backup restores.
 bool has_backed_up_state(const ObjectId& id);
+// Whether the Application's status lists such an object in the namespace.
+bool has_state_in(const Json& application, const std::string& ns);
 // Whether creating it runs nothing.
 bool is_passive(const ObjectId& id);
 // How many of its first steps may be taken before a restore: the Namespaces and CRDs, and its BackupSchedules.
