@@ -76,7 +76,7 @@ class ApplicationPass {
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
     MonoTime step_since{};
-    std::set<std::string> written;
+    std::set<std::string> written, checked_for_unknown_fields;
 
     // By the key of a lasting hook: the manifest_mark() and resourceVersion of its last successful dry run.
     std::map<std::string, std::string> valid_hooks;

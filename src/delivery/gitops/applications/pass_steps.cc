@@ -124,12 +124,11 @@ bool ApplicationPass::waits_for_health(const std::vector<ReleaseStep>& steps) co
 // Healthy: it is done. Final: it has failed, or its time is up.
 Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps) {
   const ReleaseStep& step = steps[record_.step];
-  const auto here = std::pair(record_.run, record_.step);
-  const bool begins = memory_.step != here;
-  if (begins) {
+  if (const auto here = std::pair(record_.run, record_.step); memory_.step != here) {
     memory_.step = here;
     memory_.step_since = now_;
     memory_.written.clear();
+    memory_.checked_for_unknown_fields.clear();
   }
   if (memory_.step_since == kWhenItGoesOn) memory_.step_since = now_;
   Health health;
@@ -139,25 +138,27 @@ Result<Health> ApplicationPass::take_step(const std::vector<ReleaseStep>& steps)
     const bool is_new = static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"});
     if (is_new) TRY(save());  // or a hook that has ended and is gone would run again after a crash
     if (step.kind == ReleaseStep::kHook) {
-      if (!is_new && findings_.obstacle == "HookRunning" && !running_hook_exists())
+      if (!is_new && findings_.obstacle == "HookRunning" && !running_hook_exists()) {
         health = {Health::kProgressing, "its hook was deleted"};
-      else if (!TRY(is_disabled_hook(steps))) health = run_hook_of_step(*step.items[0], record_.step);
+      } else if (!TRY(is_disabled_hook(steps))) {
+        health = run_hook_of_step(*step.items[0], record_.step);
+        report_ignored_fields(step);
+      }
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
     } else if (rules_.waits == ToolRules::Wait::kAfterHooks && record_.step + 1 == steps.size()) {
       health = health_after_hooks();
     }
   }
-  if (begins) report_ignored_fields(step);
   return limit_by_timeout(std::move(health));
 }
 
 // The rehearsal cannot tell, because an earlier step may install or upgrade the CRDs.
 void ApplicationPass::report_ignored_fields(const ReleaseStep& step) {
-  if (record_.occasion == "delete" || (step.kind != ReleaseStep::kWave && step.kind != ReleaseStep::kHook)) return;
   std::vector<std::string> fields;
   for (const Release::Item* item : step.items)
-    for (const std::string& path : account_.ignored_fields(*item)) fields.push_back(item->id.text() + " " + path);
+    if (account_.serves(item->id) && memory_.checked_for_unknown_fields.insert(item->id.key()).second)
+      for (const std::string& path : account_.ignored_fields(*item)) fields.push_back(item->id.text() + " " + path);
   if (!fields.empty()) tell(true, "UnknownFields", "unknown fields are ignored: " + join(fields, ", "));
 }
 
@@ -210,6 +211,7 @@ Health ApplicationPass::apply_wave(const std::vector<ReleaseStep>& steps) {
     intent_.unapplied.erase(item->id.key());
     if (is_awaited && defines_application(item->id)) intent_.awaited.insert(item->id.key());
   }
+  report_ignored_fields(step);
   const bool prunes = rolls_back || (rules_.prunes_before_waiting && all_written);
   // The wave of Namespaces and CRDs comes before the hooks, even if no other wave follows.
   if (!prunes || record_.step == 0 || step.restores || has_step_after(steps, record_.step, ReleaseStep::kWave))
