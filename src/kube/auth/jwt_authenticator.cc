@@ -275,7 +275,8 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
     return not_him("it is for another audience");
 
   const Json& verified = json::find(token.claims, "email_verified");
-  if (c.verifies_email && !verified.is_null() && verified != true) return not_him("email not verified");
+  if (c.verifies_email && token.claims.contains("email") && !verified.is_null() && verified != true)
+    return not_him("email not verified");
 
   api::UserInfo user;
   if (c.username.expression) {

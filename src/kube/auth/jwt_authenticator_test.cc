@@ -115,7 +115,8 @@ TEST_CASE("providers: an address is verified also if it is selected as optional"
                  "claimValidationRules: [{expression: 'claims.?email_verified.orValue(true) == true', message: nay}]");
   CHECK(who(ruled, verified) == "a@b  [] {}");
   CHECK(who(ruled, unverified).contains("failed: nay"));
-  const Json unruled = configured("  username: {expression: \"claims.?email.orValue('')\"}");
+  const Json unruled = configured("  username: {expression: \"claims.?email.orValue(claims.sub)\"}");
+  CHECK(who(unruled, {{"email_verified", false}}) == "jane  [] {}");
   CHECK(who(unruled, verified) == "a@b  [] {}");
   CHECK(who(unruled, unverified) == "oidc: email not verified");
 }
