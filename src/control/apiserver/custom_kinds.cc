@@ -11,6 +11,7 @@ namespace {
 
 // Do both make the same rows? Conditions and annotations change often.
 bool same_kind(const api::Object& a, const api::Object& b) {
+  if (&a == &b) return true;
   const Json was = a.json(), is = b.json();
   const auto same_status = [&](const char* key) {
     return json::find(was, {"status", key}) == json::find(is, {"status", key});
