@@ -74,7 +74,7 @@ class ApplicationPass {
     } rendering = Rendering::kOfUnknownAge;
     Backoff renders{seconds(2), seconds(1800)};
 
-    std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
+    std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next three speak
     MonoTime step_since{};
     std::set<std::string> written, checked_for_unknown_fields;
 

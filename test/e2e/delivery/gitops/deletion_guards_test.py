@@ -98,7 +98,7 @@ s.patch(CHARTS + "till", {"metadata": {"annotations": {UNMANAGED: ""}}, "spec": 
 chart_says("it is unmanaged", "Unmanaged")
 check(s.value("web") == "two", "and not upgraded")
 s.patch(CHARTS + "till", {"metadata": {"annotations": {UNMANAGED: None}}})
-s.until("until the annotation is removed", lambda: s.value("web") == "three")
+s.until("until the annotation is removed", lambda: s.value("web") == "three" and "Unmanaged" not in str(s.get(CHARTS + "till")["status"]))
 s.patch(CHARTS + "till", {"metadata": {"annotations": {UNMANAGED: ""}}})
 chart_says("it is unmanaged again", "Unmanaged")
 delete(CHARTS + "till")

@@ -333,7 +333,7 @@ s.until("installing Flux again ends the translation", lambda: not s.get(APPS)["i
 check(s.get(DEPLOYMENTS + "till") and s.get(DEPLOYMENTS + "same") and s.get(CONTROLLER)["spec"]["replicas"] == 1, "and deletes nothing")
 s.kubectl("delete", "sources.skerry.io", "-A", "--all")
 restart("--disable", "flux")
-code, said = adopt("8s")
+code, said = adopt("20s")
 check(code != 0 and "has not translated" in said, "the command fails while nothing translates: " + said)
 restart()
 s.until("the CRDs start the translation after a restart", lambda: s.get(APPS + "ks.flux-system.apps"))

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Without the file of its last release, an Application keeps the Secrets of claims that stay. It waits for a file that it cannot read."""
-import shutil
 from pathlib import Path
 
 from follower import APPS, CORE, Follower, config, git, manifest
@@ -22,6 +21,11 @@ def install(name, path, ns="default"):
     return Path(s.dir, "data/server/gitops/releases", s.get(APPS + name)["metadata"]["uid"])
 
 
+def lose(directory):
+    """In one step, because a pass may be writing to it."""
+    directory.rename(Path(s.dir, "lost-" + directory.name))
+
+
 def delete(name):
     s.must("DELETE", APPS + name)
     s.until(name + " is deleted", lambda: not s.get(APPS + name))
@@ -32,16 +36,16 @@ git.commit({"root/a.yaml": config("a"), "hooked/all.yaml": config("b") + config(
             "chart/templates/secret.yaml": SECRET, "chart/templates/claim.yaml": CLAIM})
 s = Follower("--gitops", git.url(), "--gitops-path", "root")
 
-shutil.rmtree(install("deleted", "chart"))
+lose(install("deleted", "chart"))
 delete("deleted")
 check(s.get(CORE + "persistentvolumeclaims/deleted") and s.get(CORE + "secrets/deleted"), "its Secret stays with its claim")
 
 s.namespace("stateless")
-shutil.rmtree(install("plain", "plain", "stateless"))
+lose(install("plain", "plain", "stateless"))
 delete("plain")
 check(not s.get("/api/v1/namespaces/stateless/secrets/plain"), "a Secret in a namespace without claims is deleted")
 
-shutil.rmtree(install("before", "chart"))
+lose(install("before", "chart"))
 s.patch(APPS + "before", {"spec": {"helm": {"releaseName": "after"}}})
 s.becomes("a release is renamed", "Synced", name="before")
 check(s.get(CORE + "secrets/after") and s.get(CORE + "secrets/before"), "the Secret of its former claim stays")
