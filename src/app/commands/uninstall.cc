@@ -78,14 +78,14 @@ class Removal {
  public:
   explicit Removal(Complaints& complaints) : complaints_(complaints) {}
 
-  // From now on, directory() and entries() leave it in place.
-  Status spare(const fs::path& path) {
-    retained_.push_back(TRY(resolved(path)));
+  // From now on, directory() and entries() leave this name in place, even if it is a link.
+  Status spare_name(const fs::path& path) {
+    retained_.push_back(TRY(resolved(path.parent_path())) / path.filename());
     return {};
   }
-  // The same, and it is reported.
+  // From now on, they leave in place what the path leads to.
   Status retain(const RetainedData& data) {
-    TRY(spare(data.directory));
+    retained_.push_back(TRY(resolved(data.directory)));
     std::cout << "kept " << data.directory.string() << ": " << data.description << std::endl;
     return {};
   }
@@ -333,15 +333,21 @@ Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, 
   const std::vector<std::string> earlier = TRY(earlier_files(data_dir));
   if (const auto in_place = keep_last_datastore(settings.layout, evidence)) TRY(remove.retain(*in_place));
   for (const RetainedData& data : TRY(find_retained_data(settings))) TRY(remove.retain(data));
-  for (const std::string& path : earlier)
+  for (const std::string& path : earlier) {
+    TRY(remove.spare_name(data_dir + "/" + path));
     TRY(remove.retain({data_dir + "/" + path, "it was there before Skerry first started"}));
+  }
   // The list goes last, because the try after a failure or an interruption needs it.
   if (!earlier.empty()) {
     TRY(store_earlier_files(data_dir, earlier));
-    TRY(remove.spare(earlier_files_list(data_dir)));
+    TRY(remove.spare_name(earlier_files_list(data_dir)));
   }
   remove.entries(data_dir, kDataEntries);
-  if (earlier.empty() || !complaints.list().empty()) return {};
+  // The next try has to recognize the directory.
+  if (const std::string lock = settings.layout.lock_file(); !complaints.list().empty())
+    return !os::exists(data_dir) || os::exists(lock) ? Status() : os::write_file_atomic(lock, "", 0600);
+  // If something of Skerry's is kept, the user's files could not be told from it again.
+  if (earlier.empty() || was_used_by_skerry(data_dir)) return {};
   TRY(os::remove_tree(earlier_files_list(data_dir)));
   remove.empty_folder(data_dir + "/agent", false);
   return {};
@@ -382,9 +388,6 @@ int uninstall(const Targets& found, const Args& args, const Witnesses& witnesses
     if (has_own_data) complaints.add(remove_data(target.settings, evidence, remove, complaints));
     else if (os::exists(layout.data_dir))
       std::cout << "kept " << layout.data_dir << ": Skerry has not used it" << std::endl;
-    // The next try has to recognize the directory.
-    if (has_own_data && !complaints.list().empty() && os::exists(layout.data_dir) && !os::exists(layout.lock_file()))
-      complaints.add(os::write_file_atomic(layout.lock_file(), "", 0600));
     remove.entries(layout.run_dir, kRunEntries);
     if (has_own_data) remove_logs(target.settings.log_dir, found.others, remove);
   }
