@@ -119,10 +119,20 @@ std::set<std::string> keys_of_programs(const Json& object, const Json& contents)
   return keys;
 }
 
+// Whoever may edit a Secret can name any Application in its annotation, also one that belongs to other namespaces.
+Result<bool> may_own_secrets_in(client::Client& client, const LoadRelease& load_release, const std::string& ns,
+                                const std::string& key) {
+  const Json application = is_application_key(key) ? TRY(application_named(client, key)) : Json();
+  if (application.is_null()) return false;
+  const Record record = Record::from_status(json::find(application, "status"));
+  return has_state_in(ns, record, load_release(json::str(application, {"metadata", "uid"}), record.current));
+}
+
 }  // namespace
 
-Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
-                                            const std::string& application, const Json& contents) {
+Result<ChangedSecrets> find_changed_secrets(client::Client& client, const LoadRelease& load_release,
+                                            const std::string& ns, const std::string& application,
+                                            const Json& contents) {
   ChangedSecrets changed{.owner = application};
   for (const Json& object : json::list_of(contents, "objects")) {
     const ObjectId id = ObjectId::of(object);
@@ -131,9 +141,7 @@ Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::s
     const std::string owner = annotation_in(present, kApplicationMark);
     Json values = values_that_differ(json::find(object, "data"), present);
     if (values.is_null() || api::split_key(owner).first != api::split_key(application).first) continue;
-    // Whoever may edit the Secret can write any name there. The Secret itself is not listed if it is a hook.
-    if (owner != changed.owner && is_application_key(owner) && has_state_in(TRY(application_named(client, owner)), ns))
-      changed.owner = owner;
+    if (owner != changed.owner && TRY(may_own_secrets_in(client, load_release, ns, owner))) changed.owner = owner;
     changed.writers[id.name] = writers_of_values(object, values);
     changed.values[id.name] = std::move(values);
   }

@@ -4,6 +4,8 @@
 // the Application's own pass writes them.
 #pragma once
 
+#include <functional>
+
 #include "delivery/gitops/restore/restored_release.h"
 
 namespace skerry::gitops {
@@ -14,9 +16,11 @@ struct ChangedSecrets {
   Json writers{};       // as SavedRelease::secret_writers
 };
 
+using LoadRelease = std::function<Result<Release>(const std::string& uid, const std::string& id)>;
 // Compares the Secrets that the Application has in a backup.json with those of the namespace.
-Result<ChangedSecrets> find_changed_secrets(client::Client& client, const std::string& ns,
-                                            const std::string& application, const Json& contents);
+Result<ChangedSecrets> find_changed_secrets(client::Client& client, const LoadRelease& load_release,
+                                            const std::string& ns, const std::string& application,
+                                            const Json& contents);
 // The keys that an operator or a user has written into a Secret of an Application. Git cannot bring them back.
 // `or_unknown` adds those that a backup of an earlier version has restored.
 std::set<std::string> keys_of_other_managers(const Json& secret, bool or_unknown = false);

@@ -19,8 +19,10 @@ TEST_CASE("restored secrets: they go to another Application only if that one has
   const gitops::DeliveryKinds kinds;
   gitops::MemoryCluster cluster(kinds);
   cluster.add(secret("kube-system/other", "bmV3"));
+  gitops::Release release;
   const auto owner = [&] {
-    return gitops::find_changed_secrets(cluster, "shop", "kube-system/old", contents).value().owner;
+    const auto load = [&](const std::string&, const std::string&) { return Result<gitops::Release>(release); };
+    return gitops::find_changed_secrets(cluster, load, "shop", "kube-system/old", contents).value().owner;
   };
 
   SUBCASE("it does not exist") { CHECK(owner() == "kube-system/old"); }
@@ -29,8 +31,8 @@ TEST_CASE("restored secrets: they go to another Application only if that one has
     cluster.add(other);
     CHECK(owner() == "kube-system/old");
   }
-  SUBCASE("the Secret is one of its hooks") {
-    other["status"]["objects"].push_back(gitops::ObjectId{"apps/v1", "StatefulSet", "shop", "db"}.entry());
+  SUBCASE("the Secret is a hook, which only its release lists") {
+    release.items.emplace_back().id = {"v1", "Secret", "shop", "db"};
     cluster.add(other);
     CHECK(owner() == "kube-system/other");
   }

@@ -181,11 +181,9 @@ bool has_backed_up_state(const ObjectId& id) {
          id.is("", "PersistentVolumeClaim") || id.is("", "Secret") || id.is("argoproj.io", "Rollout");
 }
 
-bool has_state_in(const Json& application, const std::string& ns) {
-  return std::ranges::any_of(json::list_of(json::find(application, "status"), "objects"), [&](const Json& entry) {
-    const ObjectId id = ObjectId::from_entry(entry);
-    return id.ns == ns && has_backed_up_state(id);
-  });
+bool has_state_in(const std::string& ns, const Record& record, const Result<Release>& release) {
+  const auto is_state = [&](const auto& one) { return one.id.ns == ns && has_backed_up_state(one.id); };
+  return std::ranges::any_of(record.objects, is_state) || (release && std::ranges::any_of(release->items, is_state));
 }
 
 bool is_passive(const ObjectId& id) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/gitops/applications/record.h"
 #include "delivery/gitops/applications/release.h"
 
 namespace skerry::gitops {
@@ -73,8 +74,8 @@ bool lacks_webhook_ca(const Release::Item& item);
 bool is_restorable_secret(const Json& object);
 // Whether objects of this kind have or write the data that a backup restores.
 bool has_backed_up_state(const ObjectId& id);
-// Whether the Application's status lists such an object in the namespace.
-bool has_state_in(const Json& application, const std::string& ns);
+// Whether an Application has such an object in the namespace. Only its release, which may be unreadable, has the hooks.
+bool has_state_in(const std::string& ns, const Record& record, const Result<Release>& release);
 // Whether creating it runs nothing.
 bool is_passive(const ObjectId& id);
 // How many of its first steps may be taken before a restore: the Namespaces and CRDs, and its BackupSchedules.
