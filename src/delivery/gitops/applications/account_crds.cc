@@ -74,7 +74,8 @@ bool Account::is_applied_again(const Json& object) const {
 }
 
 Result<std::string> Account::object_that_loses_value(const Json& crd, const Json& live) const {
-  const Json& storage_schema = schema_of_version(crd, new_storage_version(crd, live));
+  const std::string storage_version = new_storage_version(crd, live);
+  const Json& storage_schema = schema_of_version(crd, storage_version);
   for (const Json& version : json::list_of(json::find(live, "spec"), "versions")) {
     const std::string name = json::str(version, "name");
     const Json& live_schema = schema_of_version(live, name);
