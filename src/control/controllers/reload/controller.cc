@@ -108,13 +108,13 @@ Result<Outcome> ReloadController::carry_out(const Key& key, const api::Gvr& gvr,
   if (!changed.empty()) {
     const MonoTime now = clock().mono();
     const std::string pod_template = api::reload::digest_of_template(workload);
-    Pending& pending = pending_.try_emplace(key, Pending{.due = now + pause}).first->second;
-    if (pending.state != plan.state) pending = {pending.due, plan.state, pod_template};
-    pending.due = std::min<MonoTime>(pending.due, now + pause);
+    Pending& pending = pending_.try_emplace(key, Pending{.since = now}).first->second;
+    if (pending.state != plan.state) pending = {pending.since, plan.state, pod_template};
+    const MonoTime due = pending.since + pause;
     // A template that was changed after the data, as by a Helm upgrade, replaces the pods by itself.
     restarts = pending.pod_template == pod_template || !missed.empty();
     if (!restarts) replaced = pending.pod_template;
-    if (restarts && now < pending.due) wait = std::chrono::ceil<milliseconds>(pending.due - now);
+    if (restarts && now < due) wait = std::chrono::ceil<milliseconds>(due - now);
   }
   // During the pause the annotation must show the old digests, also if it was removed.
   const Json recorded = wait.count() > 0 ? before : state_to_record(plan, before, workload, replaced);

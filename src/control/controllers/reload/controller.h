@@ -27,7 +27,7 @@ class ReloadController final : public Part {
  private:
   // A restart that waits for the end of its pause.
   struct Pending {
-    MonoTime due{};
+    MonoTime since{};            // when the first change was seen
     Json state{};                // as planned when the last change was seen
     std::string pod_template{};  // its digest at that time
   };
