@@ -53,6 +53,7 @@ Result<ContainerRef> Agent::find_container(const std::string& ns, const std::str
   if (auto c = newest(containers, name)) {
     ref.container_id = c->id;
     ref.running = c->state == runtime::ContainerState::kRunning;
+    ref.awaits_start = c->state == runtime::ContainerState::kCreated;
     ref.attempt = c->config.attempt;
   }
   return ref;

@@ -18,7 +18,8 @@ struct ContainerRef {
   std::string sandbox_id;    // empty if the pod has no sandbox
   std::string container_id;  // the newest one; empty if it was never created
   bool running = false;
-  bool tty = false;  // of the container's spec: decides how attach is framed
+  bool awaits_start = false;  // It has only been created.
+  bool tty = false;           // of the container's spec: decides how attach is framed
   bool stdin_open = false;
   uint32_t attempt = 0;  // restart count of the newest container: "<attempt>.log"
   // /var/log/pods/<ns>_<name>_<uid>/<container>: files "<attempt>.log" and rotated ones "<attempt>.log.<time>".

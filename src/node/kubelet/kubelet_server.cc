@@ -366,17 +366,18 @@ struct KubeletServer::Impl {
     http::Query query = request.query();
     LogOptions options = TRY(log_options(query));
     ContainerRef ref = TRY(api.find_container(target.ns, target.pod, target.container, target.uid));
-    bool previous = flag(query, {"previous"});
+    // As in Kubernetes, the last run's log is shown until the next run has started.
+    const bool has_no_log_yet = ref.awaits_start && !log_exists(ref.log_directory, ref.attempt);
+    const bool previous = flag(query, {"previous"}) || (has_no_log_yet && ref.attempt > 0);
     if (previous && (ref.attempt == 0 || !log_exists(ref.log_directory, ref.attempt - 1))) {
       return Error(Reason::kBadRequest, "previous terminated container \"" + target.container + "\" in pod \"" +
                                             target.pod + "\" not found");
     }
-    if (!previous && ref.container_id.empty()) {
+    if (!previous && (ref.container_id.empty() || has_no_log_yet)) {
       return Error(Reason::kBadRequest, "container \"" + target.container + "\" in pod \"" + target.pod +
                                             "\" is waiting to start: ContainerCreating");
     }
     uint32_t attempt = previous ? ref.attempt - 1 : ref.attempt;
-    // A container that has not run yet has no log file; its log is empty then.
     std::string id = ref.container_id;
     if (previous) options.follow = false;
     if (!log_exists(ref.log_directory, attempt)) {

@@ -122,9 +122,10 @@ class TestApi final : public KubeletApi {
   Result<ContainerRef> find_container(const std::string&, const std::string& pod, const std::string&,
                                       const std::string&) override {
     if (pod == "ended") return ContainerRef{};
-    if (pod != "web") return Error(Reason::kNotFound, "pod \"" + pod + "\" not found");
+    if (pod != "web" && pod != "restarting") return Error(Reason::kNotFound, "pod \"" + pod + "\" not found");
     ContainerRef ref;
     ref.container_id = "c1", ref.running = true, ref.stdin_open = true, ref.log_directory = log_directory;
+    if (pod == "restarting") ref.running = false, ref.awaits_start = true, ref.attempt = 1;
     return ref;
   }
   Result<std::string> find_sandbox(const std::string&, const std::string&, const std::string&) override {
@@ -288,6 +289,15 @@ TEST_CASE("kubelet server: only the API server gets in") {
   CHECK(status(&f.admin, "/exec/default/web/app?command=x&output=1") == 400);
   CHECK(status(&f.admin, "/containerLogs/default/none/app") == 404);
   CHECK(status(&f.admin, "/containerLogs/default/web/app?tailLines=x") == 400);
+}
+
+TEST_CASE("kubelet server: a container that is about to restart shows the log of its last run") {
+  Fixture f;
+  http::ClientRequest request;
+  request.url = "https://127.0.0.1:" + std::to_string(f.kubelet->port()) + "/containerLogs/default/restarting/app";
+  const auto response = http::Client({.tls = f.client_tls(&f.admin)}).send(request);
+  REQUIRE(response);
+  CHECK(response->body == "hello log\n");
 }
 
 TEST_CASE("kubelet server: the owner of a token needs the right to the subresource of the path") {
