@@ -28,6 +28,12 @@ std::optional<WallTime> time_of(std::string text) {
   return parse_rfc3339(text + "Z");
 }
 
+bool ends_within_line(const std::string& path, int64_t size) {
+  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  char last = 0;
+  return file && ::pread(file.get(), &last, 1, size - 1) == 1 && last != '\n';
+}
+
 }  // namespace
 
 Result<std::unique_ptr<LogFile>> LogFile::open(LogFileOptions options, const Clock& clock) {
@@ -47,6 +53,8 @@ Result<std::unique_ptr<LogFile>> LogFile::open(LogFileOptions options, const Clo
   log->ending_ = path.substr(end);
   if (!os::is_directory(log->folder_)) TRY(os::make_dirs(log->folder_, 0700));
   TRY(log->open_file());
+  // A crash may have cut off the last event. The next one must not continue its line.
+  if (log->size_ > 0 && ends_within_line(path, log->size_) && os::write_all(log->file_.get(), "\n")) ++log->size_;
   log->remove_old();
   return log;
 }

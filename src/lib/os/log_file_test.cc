@@ -55,6 +55,17 @@ TEST_CASE("audit log file: it is turned over when it is full, and old ones go by
   CHECK(*os::read_file(path) == "123456789\nnext\n");
 }
 
+TEST_CASE("audit log file: an event that a crash has cut off does not spoil the next") {
+  Folder f;
+  SetClock clock;
+  const std::string path = f.path + "/audit.log";
+  REQUIRE(os::write_file_atomic(path, "whole\ncu"));
+  const auto log = LogFile::open({.path = path}, clock);
+  REQUIRE(log);
+  REQUIRE((*log)->write(std::vector<Bytes>{make_bytes("next")}));
+  CHECK(*os::read_file(path) == "whole\ncu\nnext\n");
+}
+
 TEST_CASE("audit log file: a full disk costs whole events") {
   SetClock clock;
   auto full = LogFile::open({.path = "/dev/full"}, clock);
