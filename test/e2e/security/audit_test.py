@@ -56,7 +56,7 @@ threading.Thread(target=hook.serve_forever, daemon=True).start()
 
 def events():
     with open(folder + LOG) as f:
-        return [json.loads(line) for line in f.read().splitlines()]
+        return [json.loads(line) for line in f.read().split("\n")[:-1]]  # The last one may be half written.
 
 
 def event(what, holds, seconds=90):

@@ -148,7 +148,8 @@ spec:
   CHECK(image() == "skerry.local/demo:1");
   c.must({"taint", "node", c.server.name(), "keep=off:NoExecute"});
   wait_for("its pod to go", [&] { return image().empty(); });
-  CHECK(c.jsonpath("daemonset/agent", "{.status.desiredNumberScheduled}") == "0");
+  wait_for("no pod to be desired",
+           [&] { return c.jsonpath("daemonset/agent", "{.status.desiredNumberScheduled}") == "0"; });
   c.must({"taint", "node", c.server.name(), "keep-"});
   wait_for("another pod", [&] { return c.jsonpath("daemonset/agent", "{.status.numberReady}") == "1"; });
   c.must({"delete", "daemonset", "agent"});

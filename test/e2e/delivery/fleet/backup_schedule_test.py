@@ -67,7 +67,9 @@ kept = status(other)["backups"]
 hub.push(commit(schedule="@every 2s", retention={"count": 1}, staleAfter="1s"))
 stale = hub.until("failing backups become stale", lambda: "read back" in (found := cause(hub.status("oslo-2"), "BackupStale")).get("message", "") and found)
 check(status(other)["backups"] == kept and all(s3.names(name) for name in kept), "nothing is pruned meanwhile")
-check(hub.status("oslo-2")["revisionHealth"] == "Healthy", "the commit is not blamed: " + stale["message"])
+judged = hub.until("the site has judged the commit", lambda: (site := hub.status("oslo-2"))["revision"] == hub.revision
+                   and site["revisionHealth"] != "Progressing" and site)
+check(judged["revisionHealth"] == "Healthy" and cause(judged, "BackupStale"), "the commit is not blamed: " + stale["message"])
 s3.forgets = False
 hub.until("a retry succeeds", lambda: status(other)["backups"][0] not in kept)
 

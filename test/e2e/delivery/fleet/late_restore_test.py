@@ -85,6 +85,7 @@ new.must("DELETE", ADMISSION + "validatingadmissionpolicybindings/no-fresh-volum
 expect("today", second)
 restore(last)
 expect("yesterday", first)
+new.until("the restore has ended", lambda: status(new).get("handledRestore") == last)
 hub.until("a Secret that no Application manages is reported", lambda: "by-hand" in cause(hub.status("oslo"), "RestoreIncomplete").get("message", ""))
 replaced = new.until("the replaced data is listed", lambda: [name for name in status(new)["backups"] if name.endswith("_replaced")])[0]
 new.must("DELETE", SECRETS + "/by-hand")

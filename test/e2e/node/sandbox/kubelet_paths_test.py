@@ -58,7 +58,7 @@ check(os.stat(f"{KUBELET}/pods/{first}").st_mode & 0o007 == 0, "other users cann
 
 pods.make(s, "backup", pods.shell("echo up; sleep 999", volumeMounts=[{"name": "pods", "mountPath": "/host_pods", "mountPropagation": "HostToContainer"}]),
           volumes=[{"name": "pods", "hostPath": {"path": KUBELET + "/pods"}}])
-s.until("a backup pod runs", lambda: "up" in pods.log(s, "backup"))
+s.until("a backup pod runs", lambda: pods.log(s, "backup") == "up\n")
 second = run("second")
 check(in_backup_pod(first) == EXPECTED, "a pod that mounts the directory sees the volumes of earlier pods")
 check(in_backup_pod(second) == EXPECTED, "and of later ones")

@@ -139,6 +139,6 @@ check(poll(lambda: pods.log(s, "open") == "one\ntwo\n") and container("open")["r
 # ---- logs
 pods.make(s, "talker", pods.shell("while sleep 0.2; do echo line; done"))
 s.until("a container logs", lambda: pods.log(s, "talker").startswith("line"))
-shutil.rmtree(next(pathlib.Path(s.dir).glob("log*/pods/default_talker_*")))
+shutil.rmtree(next(pathlib.Path(s.dir).glob("log*/pods/default_talker_*")).rename(s.dir + "/deleted-log"))
 check(poll(lambda: pods.log(s, "talker").startswith("line")), "a deleted log is created again")
 done()

@@ -62,6 +62,7 @@ def past_states():
     server.must("POST", DEPLOYMENTS, {"metadata": {"name": "till"}, "spec": {"selector": {"matchLabels": {"app": "till"}}, "template": {
         "metadata": {"labels": {"app": "till"}}, "spec": {"terminationGracePeriodSeconds": 0, "containers": [container("sleep 999")]}}}})
     [old] = server.until("the first pod runs", running_pods)
+    server.until("its Scheduled event is recorded", lambda: entries(name=old, reason="Scheduled"))
     then = now()
     patch = {"spec": {"template": {"spec": {"containers": [{"name": "main", "env": [{"name": "MENU", "value": "winter"}]}]}}}}
     server.call("PATCH", DEPLOYMENTS + "/till", patch, token=editor, headers={"Content-Type": "application/strategic-merge-patch+json"})

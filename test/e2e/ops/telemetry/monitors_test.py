@@ -101,7 +101,8 @@ print("with Prometheus' operator")
 s.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": "prometheuses." + GROUP}, "spec": {
     "group": GROUP, "scope": "Namespaced", "names": {"kind": "Prometheus", "plural": "prometheuses"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
-s.until("it has a Prometheus", lambda: s.must("POST", API + "prometheuses", {"apiVersion": GROUP + "/v1", "kind": "Prometheus", "metadata": {"name": "main"}}))
+s.until("the kind Prometheus is served", lambda: s.admin("GET", API + "prometheuses")[0] == 200)
+s.must("POST", API + "prometheuses", {"apiVersion": GROUP + "/v1", "kind": "Prometheus", "metadata": {"name": "main"}})
 s.patch(CORE + "pods/shop", {"metadata": {"labels": {"seen": "again"}}})
 s.until("Skerry stops scraping", lambda: says("servicemonitors/front", "LeftToPrometheus") and not prometheus.query('up{job="front"}'))
 done()

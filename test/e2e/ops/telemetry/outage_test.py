@@ -24,7 +24,8 @@ machine.run("server", "--telemetry-otlp-url", OTLP_URL, "--telemetry-otlp-header
 
 
 def run(name, script, **more):
-    lan.until(f"the pod {name} is created", lambda: machine.must("POST", CORE + "pods", pod(name, script, **more)))
+    lan.until("the default ServiceAccount exists", lambda: machine.admin("GET", CORE + "serviceaccounts/default")[0] == 200)
+    machine.must("POST", CORE + "pods", pod(name, script, **more))
     lan.until("it runs", lambda: ready_pods(machine, name))
 
 
