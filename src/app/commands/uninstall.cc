@@ -199,7 +199,7 @@ class Removal {
     }
     const auto names = TRY(os::list_directory(target));
     for (const std::string& name : names) {
-      if (name == "lost+found" || kept.contains(name)) continue;
+      if (name == "lost+found" || kept.contains(name) || std::ranges::contains(retained_, target / name)) continue;
       if (!holds_retained(target / name)) TRY(os::remove_tree(target / name));
       else if (!fs::is_symlink(target / name, ec)) TRY(remove_or_empty(target / name));
     }
@@ -346,8 +346,8 @@ Status remove_data(const Salvaged& settings, const DatastoreEvidence& evidence, 
   // The next try has to recognize the directory.
   if (const std::string lock = settings.layout.lock_file(); !complaints.list().empty())
     return !os::exists(data_dir) || os::exists(lock) ? Status() : os::write_file_atomic(lock, "", 0600);
-  // If something of Skerry's is kept, the user's files could not be told from it again.
-  if (earlier.empty() || was_used_by_skerry(data_dir)) return {};
+  // While the files of a start are kept, the user's files cannot be listed again.
+  if (earlier.empty() || has_started_in(data_dir)) return {};
   TRY(os::remove_tree(earlier_files_list(data_dir)));
   remove.empty_folder(data_dir + "/agent", false);
   return {};

@@ -28,17 +28,17 @@ bool is_empty_directory(const std::string& path) {
   return entries && std::ranges::all_of(*entries, [](const std::string& entry) { return entry == "lost+found"; });
 }
 
-bool has_started_in(const std::string& data_dir) {
-  std::error_code ignored;  // In /var and /run, "lock" is a directory or a link.
-  return std::filesystem::is_regular_file(data_dir + "/lock", ignored) || os::exists(data_dir + "/server/tls") ||
-         os::exists(data_dir + "/agent/node-password");
-}
-
 bool is_too_late_to_list(const std::string& data_dir) {
   return os::exists(earlier_files_list(data_dir)) || has_started_in(data_dir);
 }
 
 }  // namespace
+
+bool has_started_in(const std::string& data_dir) {
+  std::error_code ignored;  // In /var and /run, "lock" is a directory or a link.
+  return std::filesystem::is_regular_file(data_dir + "/lock", ignored) || os::exists(data_dir + "/server/tls") ||
+         os::exists(data_dir + "/agent/node-password");
+}
 
 bool was_used_by_skerry(const std::string& data_dir) {
   return has_started_in(data_dir) || os::exists(data_dir + "/images/lock");

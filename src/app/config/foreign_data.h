@@ -8,7 +8,8 @@
 
 namespace skerry::app {
 
-bool was_used_by_skerry(const std::string& data_dir);
+bool has_started_in(const std::string& data_dir);
+bool was_used_by_skerry(const std::string& data_dir);  // also by `skerry images` alone
 // What the directory holds, such as "k3s's data". Empty if Skerry may use it.
 std::string foreign_data_in(const std::string& data_dir);
 Status check_no_foreign_data(const std::string& data_dir);

@@ -161,12 +161,13 @@ check(sorted(left) == earlier, f"uninstall keeps what was there before the first
 directories(TOP + "/ssd", TOP + "/linked/data/upgrade")
 os.symlink(TOP + "/ssd", TOP + "/linked/data/agent")
 (notes := pathlib.Path(TOP, "linked/data/upgrade/notes")).symlink_to(earlier[0])
+(unmounted := notes.with_name("archive")).symlink_to(TOP + "/absent")
 linked = Server(net=False, data=TOP + "/linked")
 linked.stop()
 pathlib.Path(TOP, "ssd/node-password").touch()  # as the node of a server writes it
 for count in "once", "twice":
     sh(SKERRY, "uninstall", *flags, *linked.own)
-    check(notes.exists(), f"an earlier link stays if the agent's directory is kept, and uninstall runs {count}")
+    check(notes.exists() and unmounted.is_symlink(), f"earlier links stay if the agent's directory is kept, and uninstall runs {count}")
 sh(SKERRY, "images", "list", "--data-dir", TOP + "/listed/data", "--config", "/dev/null")
 listed = Server(net=False, data=TOP + "/listed")
 check(listed.alive(), "the directories that `skerry images` has created are not another program's")
