@@ -27,10 +27,11 @@ CLAIM = resource("v1", "PersistentVolumeClaim", "data", spec={"accessModes": ["R
 git.commit({"fleet.yaml": "applications: [{name: shop, path: shop}]", "shop/a.yaml": documents(CLAIM)})
 hub = start_hub(lan, CURRENT, git.url())
 site = start_site("old", os.environ["LAST"])
-lan.until("the site is healthy", lambda: "'state': 'Healthy'" in str(reported()))
+lan.until("the site is healthy", lambda: reported().get("state") == "Healthy")
 for machine in "second", "third":
     site.stop()
     lan.until("it is offline", lambda: reported()["state"] == "Offline")
+    print("  its last report:", reported())
     skerry(hub, "hub", "reset", "oslo")
     site = start_site(machine, CURRENT)
     message = lan.until(f"the {machine} machine is degraded", lambda: reported()["state"] == "Degraded" and gap())

@@ -132,4 +132,19 @@ TEST_CASE("hub: a replacement machine learns whether the last report lists all c
       {{"tree", "a"}, {"claimsListed", true}, {"namespacesWithoutBackups", std::vector<std::string>(9, "shop")}}));
 }
 
+TEST_CASE("hub: a replacement machine learns of the claims although an error has hidden the tree in the last report") {
+  SiteRecord site;
+  const Json failed = {{"problem", "input/output error"}, {"namespacesWithoutBackups", Json::array({"shop"})}};
+  site.take_report(failed, {});
+  CHECK(site.claims().empty());  // A cluster that joins keeps its own claims.
+  site.take_report({{"tree", "a"}}, {});
+  site.take_report(failed, {});
+  CHECK(json::dump(site.claims()) == R"({"hasUnlistedClaims":true,"namespacesWithoutBackups":["shop"]})");
+  SiteRecord after_restart;
+  after_restart.take_status(site.status());
+  CHECK(after_restart.claims() == site.claims());
+  site.take_report({{"claimsListed", true}}, {});
+  CHECK(site.claims().empty());
+}
+
 }  // namespace skerry::fleet

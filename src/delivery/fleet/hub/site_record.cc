@@ -80,6 +80,7 @@ void SiteRecord::take_status(const Json& stored) {
   online = !revoked && json::str(stored, "state") != "Offline";
   wave = json::str(stored, "wave");
   room = json::str(stored, {"facts", "room"});
+  has_run_tree |= json::boolean(stored, {"facts", "hasRunTree"});
   if (stored.contains("offer")) offer = Offer::from_json(stored["offer"]);
 }
 
@@ -101,6 +102,7 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
     offer.revision = offer.before_revision;
   }
   taken = tree;
+  has_run_tree = !tree.empty() || (has_run_tree && bounded.contains("problem"));
   health = is;
   complaint = complaint_in_report(bounded);
   // Its first report may be older than the hold that it inherits.
@@ -162,6 +164,7 @@ Json SiteRecord::status() const {
   if (!wave.empty()) status["wave"] = wave;
   if (offer != Offer()) status["offer"] = offer.to_json();
   if (!room.empty()) status["facts"]["room"] = room;
+  if (has_run_tree && taken.empty()) status["facts"]["hasRunTree"] = true;
   if (rules) status["facts"]["rules"] = rules->digest;
   return status;
 }
@@ -178,9 +181,9 @@ Json SiteRecord::hold() const {
 Json SiteRecord::claims() const {
   Json fields = Json::object();
   const Json said = json::parse_json(report).value_or(Json());
-  if (said.contains("claimsListed") ? !json::boolean(said, "claimsListed") : !taken.empty())
+  if (said.contains("claimsListed") ? !json::boolean(said, "claimsListed") : has_run_tree)
     fields["hasUnlistedClaims"] = true;
-  if (taken.empty()) return fields;
+  if (!has_run_tree) return fields;
   if (said.contains("namespacesWithoutBackups")) fields["namespacesWithoutBackups"] = said["namespacesWithoutBackups"];
   for (const Json& backup : json::list_of(said, "backups")) {
     if (!backup.contains("lastSuccessTime")) continue;
