@@ -143,6 +143,8 @@ TEST_CASE("hub: a replacement machine learns of the claims although an error has
   SiteRecord after_restart;
   after_restart.take_status(site.status());
   CHECK(after_restart.claims() == site.claims());
+  site.take_report({{"version", "whose tree is lost"}}, {});
+  CHECK(site.claims().contains("hasUnlistedClaims"));
   site.take_report({{"claimsListed", true}}, {});
   CHECK(site.claims().empty());
 }

@@ -102,7 +102,7 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
     offer.revision = offer.before_revision;
   }
   taken = tree;
-  has_run_tree = !tree.empty() || (has_run_tree && bounded.contains("problem"));
+  has_run_tree |= !tree.empty();
   health = is;
   complaint = complaint_in_report(bounded);
   // Its first report may be older than the hold that it inherits.

@@ -41,7 +41,7 @@ struct SiteRecord : WaveSite {
   std::string report{};       // bounded and encoded; "": it has never spoken
   bool degraded = false;      // as a whole; `health` is that of its revision
   bool is_unknown = false;    // It lacks the information to tell its health.
-  bool has_run_tree = false;  // Unlike `taken`, it outlasts a report in which an error hides the tree.
+  bool has_run_tree = false;  // At any time. A failing machine may report no tree.
   std::string room{};
   std::shared_ptr<const SiteRules> rules{};
   WallTime reported{};

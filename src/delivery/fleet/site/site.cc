@@ -14,6 +14,7 @@
 #include "delivery/gitops/own/chore.h"
 #include "kube/client/controller.h"
 #include "lib/base/log.h"
+#include "lib/base/shutdown.h"
 #include "lib/base/strings.h"
 
 namespace skerry::fleet {
@@ -388,6 +389,7 @@ client::Outcome RunningSite::report() {
       causes.push_back(application_cause(gitops::kAdministratorsNamespace, application.name, application.state,
                                          application.phase, application.message));
   const HealthMonitor::Assessment assessment = monitor_.assess(std::move(causes));
+  if (is_shutting_down()) return {};  // Requests fail now, and the hub keeps the last report for a replacement machine.
   Json report = delivery_;
   report.update(assessment.fields);
   for (const Cause& cause : assessment.causes) report["causes"].push_back(cause.to_json());
